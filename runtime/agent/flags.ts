@@ -5,7 +5,7 @@ import { type Amounts, amountsOf } from "#api/kubernetes/quantity.ts";
 import { parseIdentityFlag } from "#api/runtimes/program-identity.ts";
 import { defaultDrainMs } from "#api/runtimes/spec.ts";
 import { choiceFlag, parseStrings, portFlag, UsageError } from "#process/flags.ts";
-import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
+import { defaultArtifactLimits } from "#stores/artifact-limits.ts";
 import { type StoreFlags, storeFlagNames } from "#stores/drivers.ts";
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersFlag } from "#stores/previous-clusters.ts";

@@ -2,10 +2,10 @@
 
 import { createHash } from "node:crypto";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { asDamage, readTarGz, type TarEntry } from "#stores/read-tar.ts";
 import { download } from "./download.ts";
-import type { TreeLimits } from "./limits.ts";
 
 interface CompareOptions {
   readonly limits: TreeLimits;

@@ -6,10 +6,10 @@ import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import { type ReserveSpace, unlimitedSpace } from "#files/space.ts";
 import { download } from "#runtime/artifacts/download.ts";
-import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { sameContent } from "#runtime/artifacts/same-content.ts";
 import { noteStaged, stagedBy } from "#runtime/artifacts/staged-record.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
+import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 
 export interface UnpackOptions {

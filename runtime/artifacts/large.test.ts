@@ -4,15 +4,15 @@ import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
 import { openSystemFiles } from "#files/system-files.ts";
+import { type ArtifactLimits, artifactLimitsFor, defaultArtifactLimits } from "#stores/artifact-limits.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { minCheckedBytes } from "#stores/free-space.ts";
 import { readTarGz } from "#stores/read-tar.ts";
 import { only } from "#stores/streams.ts";
+import { Guard } from "#stores/tar-guard.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { collectArtifacts } from "./collect.ts";
-import { type ArtifactLimits, artifactLimitsFor, defaultArtifactLimits } from "./limits.ts";
 import { packDirectory } from "./pack.ts";
-import { Guard } from "./unpack.ts";
 import { walkTree } from "./walk.ts";
 
 const gibibyte = 2 ** 30;

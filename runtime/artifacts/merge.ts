@@ -4,8 +4,8 @@
  */
 
 import type { Files } from "#files/port.ts";
-import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { sameContent } from "#runtime/artifacts/same-content.ts";
+import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
 export interface Merge {

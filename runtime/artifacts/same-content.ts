@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { type Files, isFilesError } from "#files/port.ts";
-import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { type TreeEntry, walkTree } from "#runtime/artifacts/walk.ts";
+import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
 /** `sha256:...` of a regular file. */

@@ -11,7 +11,6 @@ import { readAll } from "#files/bytes.ts";
 import type { Files } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
-import { defaultArtifactLimits, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { packDirectory } from "#runtime/artifacts/pack.ts";
 import {
   checksum,
@@ -24,6 +23,7 @@ import {
 } from "#runtime/artifacts/testing/archives.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
 import { walkTree } from "#runtime/artifacts/walk.ts";
+import { defaultArtifactLimits, type TreeLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { stream } from "#stores/testing/streams.ts";
 

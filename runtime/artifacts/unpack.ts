@@ -1,13 +1,12 @@
-import { hash } from "node:crypto";
-import { checkRelativePath, withoutDotPrefix } from "#api/validation/paths.ts";
+import { withoutDotPrefix } from "#api/validation/paths.ts";
 import type { Files } from "#files/port.ts";
 import { allocatedBytes, type ClaimSpace } from "#files/space.ts";
-import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { smallFiles } from "#runtime/artifacts/walk.ts";
 import { WriteQueue, writeFile } from "#runtime/artifacts/write-queue.ts";
+import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { mapArtifactErrors } from "#stores/errors.ts";
-import { ArtifactInvalidError } from "#stores/port.ts";
-import { readTarGz, type TarEntry, type Visit } from "#stores/read-tar.ts";
+import { readTarGz, type Visit } from "#stores/read-tar.ts";
+import { Guard } from "#stores/tar-guard.ts";
 
 /** Files are readable by the Run's user and group only; executables may be executed by both. */
 export const stagedFileMode = 0o640;
@@ -60,49 +59,5 @@ export async function unpackTarGz(
     await writes.flush();
   } finally {
     await writes.settled();
-  }
-}
-
-/** Validates each entry's header before anything is written for it. */
-export class Guard {
-  readonly #limits: TreeLimits;
-  /** Hashes of the paths, because paths in an archive can be long. */
-  readonly #seen = new Set<string>();
-  #bytes = 0;
-
-  constructor(limits: TreeLimits) {
-    this.#limits = limits;
-  }
-
-  admitRoot(): void {
-    if (this.#seen.has(".")) throw new ArtifactInvalidError('the archive contains "." twice');
-    this.#seen.add(".");
-  }
-
-  admit({ path, type, linkPath, sizeBytes }: TarEntry): void {
-    const isAllowedLink = this.#limits.allowsLinks && type === "SymbolicLink" && linkPath !== undefined;
-    if (type !== "File" && type !== "Directory" && !isAllowedLink) {
-      throw new ArtifactInvalidError(
-        `"${path}" is of type ${type}; an archive can contain only files and directories, not links or devices`,
-      );
-    }
-    if (linkPath !== undefined && !isAllowedLink)
-      throw new ArtifactInvalidError(`"${path}" is a link to "${linkPath}"`);
-    const violation = checkRelativePath(path);
-    if (violation !== undefined)
-      throw new ArtifactInvalidError(`the archive has an unsafe entry: ${violation.message}`);
-    const known = hash("sha256", path, "binary");
-    if (this.#seen.has(known)) throw new ArtifactInvalidError(`the archive contains "${path}" twice`);
-    this.#seen.add(known);
-    if (this.#seen.size > this.#limits.entries) {
-      throw new ArtifactInvalidError(`the archive has more than ${this.#limits.entries} entries`);
-    }
-    if (path.split("/").length > this.#limits.depth) {
-      throw new ArtifactInvalidError(`"${path}" has more than ${this.#limits.depth} levels of directories`);
-    }
-    this.#bytes += sizeBytes;
-    if (this.#bytes > this.#limits.bytes) {
-      throw new ArtifactInvalidError(`the archive unpacks to more than ${showBytes(this.#limits.bytes)}`);
-    }
   }
 }

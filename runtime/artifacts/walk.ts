@@ -1,6 +1,6 @@
 import { checkRelativePath } from "#api/validation/paths.ts";
 import type { Entry, FileInfo, Files, OpenedDirectory } from "#files/port.ts";
-import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
+import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 

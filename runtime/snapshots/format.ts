@@ -6,7 +6,7 @@
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import type { TreeEntry, Trees } from "#files/trees.ts";
-import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
+import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
 /** The limits apply when a snapshot is saved and when it is restored. */

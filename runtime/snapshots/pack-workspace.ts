@@ -1,6 +1,6 @@
 import { diskBlockBytes } from "#files/space.ts";
 import type { Extent, FoundEntry, TreeEntry } from "#files/trees.ts";
-import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
+import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { rechunk } from "#util/rechunk.ts";
 import { LimitCounter, limitExceeded, type SessionFiles, savedDirectories, snapshotLimits } from "./format.ts";

@@ -2,8 +2,8 @@ import { Pax } from "tar";
 import { readOutputsFile } from "#files/runs.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import type { FoundEntry } from "#files/trees.ts";
-import { showBytes } from "#runtime/artifacts/limits.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
+import { showBytes } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import {
   LimitCounter,

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import type { Files } from "#files/port.ts";
-import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { walkTree } from "#runtime/artifacts/walk.ts";
+import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { listOf } from "#util/list-of.ts";
 import { isInside } from "#util/paths.ts";
 

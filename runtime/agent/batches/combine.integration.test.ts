@@ -4,7 +4,7 @@ import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { packIndexes } from "#api/batches/packed-indexes.ts";
 import { tarHeader } from "#files/tar-header.ts";
-import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
+import { defaultArtifactLimits } from "#stores/artifact-limits.ts";
 import { putSegment } from "#stores/batch-results.ts";
 import { only } from "#stores/streams.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";

@@ -6,12 +6,12 @@ import { maxArtifactListBytes, maxArtifactPathBytes, maxItemBytes, maxItems } fr
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Items, ListedItems } from "#api/kinds/chunk.ts";
 import { readAll } from "#files/bytes.ts";
-import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
-import { Guard } from "#runtime/artifacts/unpack.ts";
+import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { InputPacker } from "#stores/batch-inputs.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { readTarGz } from "#stores/read-tar.ts";
 import { only } from "#stores/streams.ts";
+import { Guard } from "#stores/tar-guard.ts";
 import { uploadTarget } from "#stores/uploads.ts";
 import { decodeText } from "#util/text-file.ts";
 import { PathBudget } from "./path-budget.ts";

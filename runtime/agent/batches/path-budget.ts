@@ -1,4 +1,4 @@
-import { showBytes } from "#runtime/artifacts/limits.ts";
+import { showBytes } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
 /**

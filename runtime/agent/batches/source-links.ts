@@ -4,7 +4,7 @@
  */
 
 import { type FileInfo, type Files, isFilesError } from "#files/port.ts";
-import type { TreeLimits } from "#runtime/artifacts/limits.ts";
+import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import type { ItemList } from "./item-list.ts";

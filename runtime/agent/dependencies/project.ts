@@ -1,6 +1,6 @@
 /** What the agent knows about the files of a project. */
 import { createHash } from "node:crypto";
-import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
+import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { sha256 } from "#util/hash.ts";
 import { InstallFailedError } from "./errors.ts";
 

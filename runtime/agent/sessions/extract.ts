@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import type { Files } from "#files/port.ts";
-import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
+import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { BlockReader } from "#stores/block-reader.ts";
 import { readTar, readTarGz, type TarEntry } from "#stores/read-tar.ts";
 import { abortable } from "#stores/streams.ts";

@@ -1,8 +1,8 @@
 import { gzipSync } from "node:zlib";
 import { Header, Pax } from "tar";
 import type { Files } from "#files/port.ts";
-import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { type TreeEntry, walkTree } from "#runtime/artifacts/walk.ts";
+import type { TreeLimits } from "#stores/artifact-limits.ts";
 
 /** One entry of a handmade archive. It is deliberately not validated. */
 export interface RawEntry {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { showBytes } from "./limits.ts";
+import { showBytes } from "./artifact-limits.ts";
 
 test("a limit is shown in the largest unit that represents it exactly", () => {
   expect([0, 2 ** 20, 2 ** 30, 1.5 * 2 ** 30, 2 ** 30 + 1].map(showBytes)).toEqual([
