@@ -4,7 +4,7 @@ import { readArtifactLifetime } from "#kube/artifact-owner.ts";
 import type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { foldedName, isLocalName } from "#sdk/artifacts/local-names.ts";
-import { size } from "#sdk/text.ts";
+import { printable, size } from "#sdk/text.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
@@ -14,6 +14,7 @@ import { forEachItem } from "./for-each-name.ts";
 export interface DownloadFlags {
   readonly to?: string;
   readonly overwrite?: true;
+  readonly unpack?: true;
 }
 
 export async function downloadArtifact(
@@ -25,7 +26,13 @@ export async function downloadArtifact(
   const { entries, requireAvailable } = await readArtifacts(name, cluster);
   const entry = pickArtifact(entries, artifact, name);
   requireAvailable(entry, artifact);
-  const path = flags.to ?? `${entry.name}${extensionOf(entry)}`;
+  if (flags.unpack && entry.ref.type !== "Directory") {
+    throw new CliError(`artifact "${artifact}" is a file, and --unpack applies only to directory artifacts`, {
+      advice: "Omit --unpack.",
+    });
+  }
+
+  const path = flags.to ?? `${entry.name}${extensionOf(entry, flags)}`;
   if (flags.to === undefined && !isLocalName(path)) {
     throw new CliError(`${path} is not a valid file name on this machine`, {
       advice: "Choose another file with --to.",
@@ -46,7 +53,7 @@ export async function downloadAll(name: string, flags: DownloadFlags, cluster: C
   return forEachItem(entries, cluster, async (entry) => {
     const artifact = longName(entry);
     requireAvailable(entry, artifact);
-    const file = `${artifact}${extensionOf(entry)}`;
+    const file = `${artifact}${extensionOf(entry, flags)}`;
     const problem = pathProblem(file, usedPaths);
     if (problem !== undefined) {
       throw new CliError(`cannot download artifact "${artifact}", because ${problem}`, {
@@ -66,7 +73,12 @@ export async function downloadAll(name: string, flags: DownloadFlags, cluster: C
 /** With `--overwrite`, one artifact could otherwise replace another, for example on a file system that ignores case. */
 function pathProblem(file: string, usedPaths: ReadonlySet<string>): string | undefined {
   if (!file.split("/").every((part) => isLocalName(part))) return `${file} is not a valid path on this machine`;
-  return usedPaths.has(foldedName(file)) ? `another artifact has the path ${file}` : undefined;
+  // The files of a failed step must not end up in an unpacked artifact that has the name of the step.
+  const taken = file
+    .split("/")
+    .map((_, index, parts) => parts.slice(0, index + 1).join("/"))
+    .find((path) => usedPaths.has(foldedName(path)));
+  return taken === undefined ? undefined : `another artifact has the path ${taken}`;
 }
 
 async function readArtifacts(name: string, cluster: ClusterContext) {
@@ -84,24 +96,32 @@ async function readArtifacts(name: string, cluster: ClusterContext) {
   return { runName: holder.object.metadata.name, entries, requireAvailable };
 }
 
-const extensionOf = ({ name, ref }: ArtifactEntry): string =>
-  ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(name) ? ".tar.gz" : "";
+const extensionOf = ({ name, ref }: ArtifactEntry, { unpack }: DownloadFlags): string =>
+  ref.type === "Directory" && !unpack && !/\.t(ar\.)?gz$/.test(name) ? ".tar.gz" : "";
 
 async function save(
   entry: ArtifactEntry,
   path: string,
-  { overwrite }: DownloadFlags,
+  flags: DownloadFlags,
   { env, client }: ClusterContext,
 ): Promise<ExitCode> {
   const artifacts = createArtifacts({ client, files: env.downloads, clock: env.clock, random: env.random });
-  try {
-    await artifacts.download(entry, path, {
-      overwrite: overwrite === true,
+  const download = (file: string, overwrite: boolean) =>
+    artifacts.download(entry, file, {
+      overwrite,
       signal: env.interrupted,
       ...(env.err.isTerminal && {
         onProgress: (bytes, total) => env.err.write(Buffer.from(`\r${size(bytes)} of ${size(total)}   `)),
       }),
     });
+
+  try {
+    if (flags.unpack && entry.ref.type === "Directory") {
+      const { unpackDirectory } = await import("#sdk/artifacts/unpack-directory.ts");
+      await unpackDirectory(entry.ref, path, (archive) => download(archive, true), env.interrupted);
+    } else {
+      await download(path, flags.overwrite === true);
+    }
   } catch (error) {
     if (env.interrupted.aborted) return exitCodes.interrupted;
     throw downloadError(error, path);
@@ -124,10 +144,17 @@ function downloadError(error: unknown, path: string): unknown {
       advice: "No file was written. Try again.",
     });
   }
+  if (error.name === "ArtifactInvalidError") {
+    return new CliError(`cannot unpack into ${path}: ${printable(error.message)}`, {
+      exitCode: exitCodes.failed,
+      cause: error,
+      advice: "No file was written. To download the archive itself, omit --unpack.",
+    });
+  }
   const { code } = error as { code?: unknown };
   if (typeof code !== "string") return error;
   return new CliError(`cannot write ${path}: ${error.message}`, {
     cause: error,
-    advice: "Choose another file with --to.",
+    advice: "Choose another path with --to.",
   });
 }

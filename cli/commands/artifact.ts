@@ -46,9 +46,10 @@ export const addArtifact: AddCommand = (parent, env, end) => {
     .argument("[ARTIFACT]", "name of the artifact, JOB/ARTIFACT, or JOB/STEP/ARTIFACT for a failed step")
     .option(
       "--to <path>",
-      "destination file (default: the artifact's name, with .tar.gz appended for a directory), or directory for all artifacts (default: the run's name)",
+      "destination (default: the artifact's name, with .tar.gz appended for a directory that is not unpacked), or directory for all artifacts (default: the run's name)",
     )
-    .option("--overwrite", "replace files that already exist")
+    .option("--unpack", "unpack a directory artifact into a new or empty directory, instead of writing a .tar.gz file")
+    .option("--overwrite", "replace files that already exist, but never a directory")
     .action(async (name: string, artifactName: string | undefined, flags: ClusterFlags & DownloadFlags) => {
       end(
         await inCluster(flags, env, (cluster) =>
@@ -60,6 +61,7 @@ export const addArtifact: AddCommand = (parent, env, end) => {
     });
   withExamples(withClusterOptions(download), env, "artifact download", [
     ["Download an artifact to a specific file", "artifact download ci-x7k2p build/dist.tgz --to /tmp/dist.tgz"],
+    ["Unpack a directory artifact into the directory public", "artifact download ci-x7k2p site --unpack --to public"],
     ["Download all artifacts of a Workflow's latest run", "artifact download ci@latest --to results"],
   ]);
 

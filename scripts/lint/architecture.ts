@@ -156,6 +156,7 @@ export const adapters: readonly string[] = [
   "sdk/typescript/artifacts/allowed-mode.ts",
   "sdk/typescript/artifacts/download-files.ts",
   "sdk/typescript/artifacts/http-over.ts",
+  "sdk/typescript/artifacts/unpack-directory.ts",
   "sdk/typescript/artifacts/upload-artifact.ts",
   "sdk/typescript/batches/inferred-base.ts",
   "sdk/typescript/batches/input-files.ts",

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -12,8 +12,10 @@ import { type Artifacts, createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import { getOver } from "#sdk/artifacts/http-over.ts";
 import { forwardPort } from "#sdk/artifacts/port-forward.ts";
+import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let artifacts: Artifacts;
@@ -56,6 +58,30 @@ test("a file and a directory of a Run are listed and downloaded as they were sto
   expect((await readFile(join(directory, "numbers.txt"))).equals(numbers)).toBe(true);
   expect(execFileSync("tar", ["-xzOf", join(directory, "site")]).toString()).toBe("hello\n");
   expect((await readdir(directory)).filter((name) => name.endsWith(".part"))).toEqual([]);
+});
+
+test("krt unpacks one directory artifact or all of them, and never merges them into existing files", async () => {
+  const make = "cd $KRUNTIME_ARTIFACTS_DIR; touch notes; mkdir test; echo 'echo hi' > test/run; chmod +x test/run";
+  const steps = [
+    { run: `${make}; touch -d 2020-01-02Z test/run` },
+    { name: "test", run: "touch $KRUNTIME_ARTIFACTS_DIR/log; false" },
+  ];
+  await cluster.create(workflowRuns, workflowRun("packed", { a: { "runs-on": "bash", steps } }));
+  await cluster.workflowFinished("packed");
+  const download = (...args: string[]) =>
+    krtInProcess(cluster.cluster.kubeconfig, ["artifact", "download", "packed", "--unpack", ...args], {
+      copies: systemCopies,
+    });
+  const [one, all] = [join(directory, "one"), join(directory, "all")];
+
+  expect(await download("a/test", "--to", one)).toEqual({ code: 0, out: `${one}\n`, err: "" });
+  expect(execFileSync("sh", ["-c", "./run"], { cwd: one }).toString()).toBe("hi\n");
+  expect((await stat(`${one}/run`)).mtime).toEqual(new Date("2020-01-02Z"));
+  expect((await download("a/test", "--to", one, "--overwrite")).err).toContain("is not empty");
+  expect(await download("notes")).toMatchObject({ code: 2, err: expect.stringContaining("is a file") });
+
+  expect((await download("--to", all)).err).toContain('"a/test/log", because another artifact has the path a/test');
+  expect((await readdir(all, { recursive: true })).sort()).toEqual(["a", "a/notes", "a/test", "a/test/run"]);
 });
 
 test("a workflow's artifacts can be downloaded after their Runs are deleted", async () => {
