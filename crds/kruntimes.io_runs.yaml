@@ -161,8 +161,12 @@ spec:
                   message: "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args"
                   fieldPath: .source
                   optionalOldSelf: true
-                - rule: oldSelf.hasValue() || (!has(self.workspace) || !has(self.mode) || !has(self.mode.session))
-                  message: a session cannot use a workspace
+                - rule: oldSelf.hasValue() || (!has(self.workspace) || !has(self.mode) || !has(self.mode.session) || !(has(self.source) || has(self.mode.session.snapshot) || has(self.mode.session.home)))
+                  message: a session in a workspace has the workspace's files, so it cannot set source, snapshot or home
+                  fieldPath: .workspace
+                  optionalOldSelf: true
+                - rule: oldSelf.hasValue() || (!has(self.workspace) || !has(self.mode) || !has(self.mode.session) || !((has(self.mode.session.pauseOnDrain) && self.mode.session.pauseOnDrain) || (has(self.mode.session.pauseOnTimeout) && self.mode.session.pauseOnTimeout)))
+                  message: a session in a workspace cannot be paused; remove pauseOnDrain and pauseOnTimeout
                   fieldPath: .workspace
                   optionalOldSelf: true
                 - rule: oldSelf.hasValue() || (!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot))
@@ -171,6 +175,9 @@ spec:
                   optionalOldSelf: true
                 - rule: "!has(self.paused) || (has(self.mode) && has(self.mode.session))"
                   message: only a session can be paused
+                  fieldPath: .paused
+                - rule: "!has(self.paused) || !self.paused || !has(self.workspace)"
+                  message: a session in a workspace cannot be paused; close it instead, and the workspace keeps its files
                   fieldPath: .paused
               required:
                 - runtime
@@ -699,6 +706,52 @@ spec:
                         pauseOnTimeout:
                           description: If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends.
                           type: boolean
+                        shared:
+                          description: Gives the session the environment variables and `$TMPDIR` that the tasks with `shared` in its workspace have. The output of its commands is not masked. Its background processes end with the session.
+                          type: object
+                          properties:
+                            ownEnv:
+                              description: Names of variables in `env` that take precedence over variables exported by earlier Runs.
+                              type: array
+                              maxItems: 512
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: string
+                                maxLength: 256
+                            maskedKeys:
+                              description: Keys of other Secrets, whose values are treated like the values of `maskedSecret`.
+                              type: array
+                              maxItems: 256
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                properties:
+                                  name:
+                                    description: Name of the Secret.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                  key:
+                                    description: Key in the Secret.
+                                    type: string
+                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    minLength: 1
+                                    maxLength: 253
+                            maskedSecret:
+                              description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                        workingDir:
+                          description: Directory in which commands start unless they specify one, relative to the Run's directory. The paths in operations stay relative to the Run's directory.
+                          type: string
+                          minLength: 1
+                          maxLength: 4096
                         home:
                           description: "A second path for the working directory, such as `/home/user`, for programs that expect a fixed path. File operations accept this path, and `$HOME` leads to the working directory. With `isolation: Pod` on Kubernetes, commands can use the path too. The path is a real directory if the Runtime sets `isolatedPods.mountHome`. Otherwise it is a symbolic link, which requires that `/home` is writable and does not contain the path."
                           type: string

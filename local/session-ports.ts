@@ -1,5 +1,6 @@
 import { createHmac } from "node:crypto";
 import { issuePortUrl, type PortUrlDeps } from "#agent-link/port-urls.ts";
+import { anyWorkspace } from "#agent-link/session-workspace.ts";
 import { sessionsRoot, sessionsVersion } from "#api/sessions/api.ts";
 import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
@@ -34,7 +35,14 @@ export function localPortUrls(deps: PortUrlDeps, discovery: Readonly<Record<stri
         if (namespace === undefined || name === undefined) throw noSuchResource("");
         if (method !== "GET") return reject();
         const { expiresInSeconds } = query ?? {};
-        return issuePortUrl(deps, { namespace, name, port, expiresInSeconds, user: tokenUser.username });
+        return issuePortUrl(deps, {
+          namespace,
+          name,
+          port,
+          expiresInSeconds,
+          user: tokenUser.username,
+          ...anyWorkspace,
+        });
       },
       watch: reject,
       lines: reject,

@@ -1,4 +1,5 @@
 import type { SessionRelay } from "#agent-link/session-relay.ts";
+import { anyWorkspace } from "#agent-link/session-workspace.ts";
 import { sessionsRoot, sessionsVersion } from "#api/sessions/api.ts";
 import type { Upgrades } from "#apiserver/http/upgrades.ts";
 import { failure, StatusError } from "#kube/transport.ts";
@@ -18,7 +19,7 @@ export function sessionUpgrades(
       const { headers } = request.incoming;
       if (!authorized(headers.authorization)) throw new StatusError(failure(401, "Unauthorized", "Unauthorized"));
       socket.unshift(request.head);
-      await sessions.relay({ namespace, name, headers }, () => socket);
+      await sessions.relay({ namespace, name, headers, ...anyWorkspace }, () => socket);
     },
     close() {
       others.close();

@@ -1,14 +1,12 @@
 import { group, version } from "#api/labels.ts";
-import { persistentWorkspaces, sessionSnapshots } from "#api/resources.ts";
+import { sessionSnapshots } from "#api/resources.ts";
+import { useOfWorkspace } from "#api/workspaces/permission.ts";
 import { type Access, reviewAccess } from "#kube/access-review.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
 
 /** The timeout of a review, in milliseconds. The specification requires about two seconds. */
 export const reviewTimeoutMs = 2000;
-
-/** The only permission that is required to create a Run in a workspace. */
-export const useOfWorkspace = { verb: "use", resource: persistentWorkspaces.plural, subresource: "use" } as const;
 
 /**
  * Checks whether a user may use a workspace.
@@ -21,7 +19,7 @@ export function reviewUse(
   requester: Requester,
   workspace: { readonly namespace: string; readonly name: string },
 ): Promise<Access> {
-  return reviewAccess(transport, requester, { ...workspace, group, version, ...useOfWorkspace }, reviewTimeoutMs);
+  return reviewAccess(transport, requester, { ...workspace, ...useOfWorkspace }, reviewTimeoutMs);
 }
 
 /** Checks whether a user may get a SessionSnapshot. Throws the same errors as {@link reviewUse}. */

@@ -64,6 +64,27 @@ export const Source = Type.Object(
 
 export const maxMaskedKeys = 256;
 
+/** The fields that `shared` has in both a task and a session. */
+const sharedFields = {
+  ownEnv: Type.Optional(
+    AtomicList(Type.String({ maxLength: 256 }), {
+      description: "Names of variables in `env` that take precedence over variables exported by earlier Runs.",
+      maxItems: 512,
+    }),
+  ),
+  maskedKeys: Type.Optional(
+    AtomicList(Type.Object({ name: ObjectName("Name of the Secret."), key: DataKey("Key in the Secret.") }), {
+      description: "Keys of other Secrets, whose values are treated like the values of `maskedSecret`.",
+      maxItems: maxMaskedKeys,
+    }),
+  ),
+  maskedSecret: Type.Optional(
+    ObjectName(
+      "Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.",
+    ),
+  ),
+};
+
 export const Mode = Type.Object(
   {
     task: Type.Optional(
@@ -75,13 +96,7 @@ export const Mode = Type.Object(
           shared: Type.Optional(
             Type.Object(
               {
-                ownEnv: Type.Optional(
-                  AtomicList(Type.String({ maxLength: 256 }), {
-                    description:
-                      "Names of variables in `env` that take precedence over variables exported by earlier Runs.",
-                    maxItems: 512,
-                  }),
-                ),
+                ownEnv: sharedFields.ownEnv,
                 strict: Type.Optional(
                   Type.Boolean({
                     description:
@@ -94,20 +109,8 @@ export const Mode = Type.Object(
                       "If true, a Secret's value in an output is replaced with `***`, instead of failing the Run.",
                   }),
                 ),
-                maskedKeys: Type.Optional(
-                  AtomicList(
-                    Type.Object({ name: ObjectName("Name of the Secret."), key: DataKey("Key in the Secret.") }),
-                    {
-                      description: "Keys of other Secrets, whose values are treated like the values of `maskedSecret`.",
-                      maxItems: maxMaskedKeys,
-                    },
-                  ),
-                ),
-                maskedSecret: Type.Optional(
-                  ObjectName(
-                    "Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.",
-                  ),
-                ),
+                maskedKeys: sharedFields.maskedKeys,
+                maskedSecret: sharedFields.maskedSecret,
               },
               {
                 description:
@@ -275,6 +278,20 @@ export const Mode = Type.Object(
             Type.Boolean({
               description:
                 "If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends.",
+            }),
+          ),
+          shared: Type.Optional(
+            Type.Object(sharedFields, {
+              description:
+                "Gives the session the environment variables and `$TMPDIR` that the tasks with `shared` in its workspace have. The output of its commands is not masked. Its background processes end with the session.",
+            }),
+          ),
+          workingDir: Type.Optional(
+            Type.String({
+              description:
+                "Directory in which commands start unless they specify one, relative to the Run's directory. The paths in operations stay relative to the Run's directory.",
+              minLength: 1,
+              maxLength: 4096,
             }),
           ),
           home: Type.Optional(

@@ -269,8 +269,13 @@ export const programRules: readonly CelRule[] = [
     fieldPath: ".source",
   },
   {
-    rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session)",
-    message: "a session cannot use a workspace",
+    rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session) || !(has(self.source) || has(self.mode.session.snapshot) || has(self.mode.session.home))",
+    message: "a session in a workspace has the workspace's files, so it cannot set source, snapshot or home",
+    fieldPath: ".workspace",
+  },
+  {
+    rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session) || !((has(self.mode.session.pauseOnDrain) && self.mode.session.pauseOnDrain) || (has(self.mode.session.pauseOnTimeout) && self.mode.session.pauseOnTimeout))",
+    message: "a session in a workspace cannot be paused; remove pauseOnDrain and pauseOnTimeout",
     fieldPath: ".workspace",
   },
   {
@@ -410,6 +415,11 @@ export const RunSpec = Type.Object(
       {
         rule: "!has(self.paused) || (has(self.mode) && has(self.mode.session))",
         message: "only a session can be paused",
+        fieldPath: ".paused",
+      },
+      {
+        rule: "!has(self.paused) || !self.paused || !has(self.workspace)",
+        message: "a session in a workspace cannot be paused; close it instead, and the workspace keeps its files",
         fieldPath: ".paused",
       },
     ],

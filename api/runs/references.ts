@@ -3,6 +3,7 @@ import type { RuntimeSpec } from "../kinds/runtime.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import type { ReferenceKind } from "../runtimes/pod-layout.ts";
 import { identityKey, offeredIdentityKeys } from "../runtimes/program-identity.ts";
+import { sharedOf } from "./spec.ts";
 
 /** A Secret or ConfigMap that a Run names. */
 export interface Reference {
@@ -77,8 +78,8 @@ export function listedKeys(runtime: Pick<RuntimeSpec, "secrets" | "configMaps" |
 
 /** Returns the {@link listedKeys} that a Run needs, sorted. */
 export function requiredKeys(run: Pick<Run, "spec">): string[] {
-  const { identity, mode } = run.spec;
-  const masked = (mode?.task?.shared?.maskedKeys ?? []).map(({ name }) => ({ kind: "Secret" as const, name }));
+  const { identity } = run.spec;
+  const masked = (sharedOf(run.spec)?.maskedKeys ?? []).map(({ name }) => ({ kind: "Secret" as const, name }));
   return [
     ...new Set([...referencesOf(run), ...masked].map(referenceKey)),
     ...(identity ? [identityKey(identity)] : []),

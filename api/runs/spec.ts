@@ -41,6 +41,9 @@ export function modeOf(spec: Pick<RunSpec, "mode">): "task" | "function" | "sess
   return spec.mode?.function === undefined ? "task" : "function";
 }
 
+/** Returns the `shared` of a task or a session. */
+export const sharedOf = ({ mode }: Pick<RunSpec, "mode">) => mode?.task?.shared ?? mode?.session?.shared;
+
 /** Which failures a Run, a step or a job retries, and after which delay. */
 export interface RetryRules {
   /** Delay before the second attempt in milliseconds. */

@@ -23,6 +23,8 @@ test.each<[Partial<RunSpec>, number]>([
   [{ mode: { function: { handler: "a.b", installDependencies: true } } }, 3],
   [{ mode: { function: { handler: "main.app" } } }, 6],
   [{ mode: { session: { snapshot: "a" } } }, 4],
+  [{ mode: { session: {} }, workspace: { name: "a" } }, 9],
+  [{ mode: { session: { workingDir: "app" } } }, 9],
   [{ source: { archive: "AA==" } }, 3],
 ])("%j requires version %i", (spec, version) => {
   expect(requiredAgentVersion({ spec: { runtime: "bash", ...spec } })).toBe(version);

@@ -58,6 +58,8 @@ export const agentVersions = {
   installations: 9,
   /** Adds `compareInputs`. */
   comparisons: 9,
+  /** Adds `workspace`, `install`, `shared` and `workingDir` to sessions. */
+  workspaceSessions: 9,
   current: 9,
 } as const;
 
@@ -101,6 +103,7 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
   const { source, mode, paused, isolation, resources, identity, retryPolicy, install } = spec;
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  if (isAnySet(session && spec.workspace, session?.workingDir)) return agentVersions.workspaceSessions;
   if (isAnySet(install?.file, install?.groups, install?.extras, install?.language === "node"))
     return agentVersions.installations;
   if (task?.compareInputs) return agentVersions.comparisons;

@@ -2,6 +2,7 @@ import { initialInputOf, initialPath } from "../artifacts/initial-input.ts";
 import type { Run, RunArtifactInput, RunInstall } from "../kinds/run.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import { isReservedVariable } from "../runs/environment.ts";
+import { modeOf, sharedOf } from "../runs/spec.ts";
 import { checkAmounts, checkLimits } from "./amounts.ts";
 import { checkBackoff, checkDuration } from "./duration.ts";
 import { checkRelativePath, overlappingPaths, withoutDotPrefix } from "./paths.ts";
@@ -32,8 +33,11 @@ const checkVariables = (path: string, env: Run["spec"]["env"] = []): FieldError[
 export const runInstall: Rule<Run> = ({ spec }) => {
   const { install, mode } = spec;
   if (install === undefined) return [];
-  if (mode?.function !== undefined || mode?.session !== undefined)
-    return [forbidden("spec.install", "only a script or a command can use install", "Remove the field.")];
+  // A snapshot of any other session would not contain the packages.
+  if (mode?.function !== undefined || (mode?.session !== undefined && spec.workspace === undefined)) {
+    const message = "only a script, a command or a session in a workspace can use install";
+    return [forbidden("spec.install", message, "Remove the field.")];
+  }
   if (initialInputOf(spec) === undefined) {
     const advice = "Add the project's directory as the first artifact input, with `initial: true`.";
     return [required("spec.artifactInputs", "install requires an initial artifact input", advice)];
@@ -104,13 +108,13 @@ export const runResources: Rule<Run> = ({ spec }) => [
 
 /** The state that Runs share is stored next to their workspace. */
 export const runSharing: Rule<Run> = ({ spec }) =>
-  spec.mode?.task?.shared === undefined || spec.workspace !== undefined
+  sharedOf(spec) === undefined || spec.workspace !== undefined
     ? []
     : [
         required(
           "spec.workspace",
-          "mode.task.shared requires a workspace",
-          "Set spec.workspace, or remove mode.task.shared.",
+          `mode.${modeOf(spec)}.shared requires a workspace`,
+          `Set spec.workspace, or remove mode.${modeOf(spec)}.shared.`,
         ),
       ];
 

@@ -22,8 +22,12 @@ export const execRecordOf = ({ metadata, spec }: Run): ExecRecord => ({
   job: clip(metadata.annotations?.[annotations.execJob] ?? "", maxNameLength),
   user: clip(metadata.annotations?.[annotations.submitter] || unknownUser, maxNameLength),
   run: metadata.name,
-  command: clip((spec.mode?.task?.args ?? []).join(" ").replace(/\s+/g, " "), maxCommandLength),
+  command: clip(commandOf(spec).replace(/\s+/g, " "), maxCommandLength),
 });
+
+/** Only the agent sees the commands of a session, and a client could report any command. */
+const commandOf = ({ mode }: Run["spec"]): string =>
+  mode?.session === undefined ? (mode?.task?.args ?? []).join(" ") : "(interactive session)";
 
 const isRecord = (value: unknown): value is ExecRecord =>
   isObject(value) && fields.every((field) => typeof value[field] === "string");

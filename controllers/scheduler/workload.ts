@@ -74,7 +74,7 @@ export interface Workload {
   readonly affinity: Affinity;
   /** The sorted, unique keys of the Secrets and ConfigMaps that the Run refers to. */
   readonly references: readonly string[];
-  /** Whether the Run reads from its Runtime's artifact store, or is a session, which can be saved there at any time. */
+  /** Whether the Run reads from its Runtime's artifact store, or is a session that can be saved there at any time. */
   readonly usesStore: boolean;
   /** The location of the artifact store that its Pod must have, regardless of the Runtime's spec. */
   readonly store: string | undefined;
@@ -127,7 +127,10 @@ export function workloadOf(run: Run, arrival: number): Workload {
     arrival,
     affinity: affinityOf(run),
     references: requiredKeys(run),
-    usesStore: artifactInputs.length > 0 || source?.upload !== undefined || mode?.session !== undefined,
+    usesStore:
+      artifactInputs.length > 0 ||
+      source?.upload !== undefined ||
+      (mode?.session !== undefined && run.spec.workspace === undefined),
     store: mode?.task?.chunk?.store,
     agentVersion: requiredAgentVersion(run),
     ...(diskBytes > 0 && { diskBytes }),

@@ -8,6 +8,7 @@ import type { CertificateUse } from "#process/certificate-expiry.ts";
 import { single } from "#process/metrics.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { servingComponent } from "#process/serving-component.ts";
+import { AccessControl } from "#serving/access/access.ts";
 import { FunctionRouter } from "#serving/functions/router.ts";
 import { ArchiveReader } from "../archive/reader.ts";
 import { addArchiveRoutes } from "../archive/routes.ts";
@@ -83,8 +84,9 @@ export async function main(args: readonly string[]): Promise<void> {
     onResponse: (code) => counters.countResponse(code),
     routes: (app) => {
       const authorize = flags.sessionsRequireCreate ? requireCreate(client.transport) : undefined;
-      addSessionRoutes(app, sessions, authorize);
-      addPortUrlRoute(app, { client, clock, portSite: flags.portSite }, authorize);
+      const checks = { access: new AccessControl({ transport: client.transport, clock }), authorize };
+      addSessionRoutes(app, sessions, checks);
+      addPortUrlRoute(app, { client, clock, portSite: flags.portSite }, checks);
       app.register(
         functionApi({
           ...ports,

@@ -17,6 +17,8 @@ import { LogFixture } from "#test/support/log-fixture.ts";
 import { requireCreate } from "./session-permission.ts";
 import { addSessionRoutes } from "./session-routes.ts";
 
+const access = { demandWorkspace: () => expect.unreachable() };
+
 test("a WebSocket from the API server is relayed to the session's agent in both directions", async () => {
   const plane = new ControlPlane();
   const session = await new SessionFixture().open();
@@ -40,7 +42,7 @@ test("a WebSocket from the API server is relayed to the session's agent in both 
     { phase: "Ready", ...claimed, endpoint: agent.endpoint },
   );
   const relay = new SessionRelay(plane.client, async () => connect(socket));
-  await api.start(new LogFixture("pods/log"), undefined, (app) => addSessionRoutes(app, relay));
+  await api.start(new LogFixture("pods/log"), undefined, (app) => addSessionRoutes(app, relay, { access }));
   const identity = { ca: api.ca, cert: frontProxy.cert, key: frontProxy.key, headers: { "x-remote-user": "ada" } };
   const caller = new WebSocket(api.url + sessionPath("default", "s"), sessionProtocol, identity);
   await once(caller, "open");
@@ -73,7 +75,9 @@ test.each([
     };
     const relay = new SessionRelay(plane.client, () => expect.unreachable());
     const authorize = requireCreate({ request } as Transport);
-    await api.start(new LogFixture("pods/log"), undefined, (app) => addSessionRoutes(app, relay, authorize));
+    await api.start(new LogFixture("pods/log"), undefined, (app) =>
+      addSessionRoutes(app, relay, { access, authorize }),
+    );
     const headers = {
       "x-remote-user": "ada",
       "x-remote-group": "cn=dev,ou=teams",

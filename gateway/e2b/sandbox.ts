@@ -162,6 +162,8 @@ export function sandboxRun(
 /** Returns undefined if the Run is not a sandbox, or has ended or been killed. */
 export function sandboxOf(run: Run | undefined): Sandbox | undefined {
   if (run?.spec.mode?.session === undefined || run.metadata.labels?.[sandboxLabel] !== "true") return undefined;
+  // Anyone who can edit a Run can add the label, and this API does not check the permission to use a workspace.
+  if (run.spec.workspace !== undefined) return undefined;
   if (isTerminal(run.status?.phase) || run.spec.termination !== undefined) return undefined;
   try {
     const details = parseJson(run.metadata.annotations?.[detailsAnnotation] ?? "") as Infer<typeof Details>;

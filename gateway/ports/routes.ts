@@ -23,7 +23,14 @@ export function addPortRoutes(
       await deps.access.demand(user, "work in", { namespace, name });
       if (deps.sessionsRequireCreate) await deps.access.demand(user, "connect to", { namespace, name });
       reply.header("cache-control", "no-store");
-      return issuePortUrl(deps, { namespace, name, port, expiresInSeconds, user: user.username });
+      return issuePortUrl(deps, {
+        namespace,
+        name,
+        port,
+        expiresInSeconds,
+        user: user.username,
+        authorizeWorkspace: (workspace) => deps.access.demandWorkspace(user, workspace),
+      });
     },
   );
 }

@@ -42,7 +42,16 @@ export function addSessionRoutes(
           "the WebSocket request arrived without its Upgrade header; a proxy must forward the Upgrade and Connection headers over HTTP/1.1";
         throw new StatusError(failure(426, "UpgradeRequired", message));
       }
-      await sessions.relay({ namespace, name, headers, user: user.username }, () => takeOver(reply.hijack().raw));
+      await sessions.relay(
+        {
+          namespace,
+          name,
+          headers,
+          user: user.username,
+          authorizeWorkspace: (workspace) => access.demandWorkspace(user, workspace),
+        },
+        () => takeOver(reply.hijack().raw),
+      );
     },
   );
 }

@@ -2,6 +2,7 @@
  * Issues and verifies the URLs of ports in sessions. A token is signed with a key that all replicas share, so no
  * replica stores anything about it.
  */
+
 import { createHmac, hash, timingSafeEqual } from "node:crypto";
 import type { PortUrl } from "#api/gateway/ports.ts";
 import { runs } from "#api/resources.ts";
@@ -18,6 +19,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import type { Clock } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 import { sessionAgent } from "./session-agent.ts";
+import { requireWorkspaceUse, type WorkspaceAuthorizer } from "./session-workspace.ts";
 
 /** Where the gateway serves ports, and the key that signs their tokens. */
 export interface PortSite {
@@ -39,7 +41,7 @@ export interface PortGrant {
   readonly expiresAt: number;
 }
 
-export interface PortUrlRequest {
+export interface PortUrlRequest extends WorkspaceAuthorizer {
   readonly namespace: string;
   readonly name: string;
   /** The caller, who must already be authorized to use the session. */
@@ -74,6 +76,7 @@ export async function issuePortUrl(
   }
   const run = await client.of(runs).get({ namespace, name });
   sessionAgent(run);
+  await requireWorkspaceUse(run, request);
   const user = hash("sha256", request.user, "base64url").slice(0, 12);
   const grant = { namespace, name, uid: run.metadata.uid, port, user, expiresAt: clock.now() + seconds * 1000 };
   const token = signGrant(portSite, grant);

@@ -15,6 +15,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { followOpening, openingWaitMs } from "./opening-session.ts";
 import type { AgentLink, AgentPod } from "./port.ts";
 import { sessionAgent } from "./session-agent.ts";
+import { requireWorkspaceUse, type WorkspaceAuthorizer } from "./session-workspace.ts";
 
 /** The connection limits per process and per user. Each connection has two sockets and their buffers. */
 const defaultLimits = { connections: 1000, share: 500 };
@@ -22,7 +23,7 @@ const defaultLimits = { connections: 1000, share: 500 };
 const responseTimeoutMs = 10_000;
 const maxKnownPods = 1000;
 
-export interface SessionRequest {
+export interface SessionRequest extends WorkspaceAuthorizer {
   readonly namespace: string;
   readonly name: string;
   /** The authorized caller. Undefined if there is only one user. */
@@ -53,7 +54,7 @@ export class SessionRelay {
 
   /**
    * @param takeOver hands over the caller's connection. It is called only after the agent accepts.
-   * @throws StatusError 400, 404, 409, 426, 429, 503
+   * @throws StatusError 400, 403, 404, 409, 426, 429, 503
    */
   async relay(sessionRequest: SessionRequest, takeOver: () => Duplex): Promise<void> {
     const releaseSlot = this.#limiter.take(sessionRequest.user);
@@ -85,10 +86,13 @@ export class SessionRelay {
     for (const end of this.#open) end();
   }
 
-  async #upgrade({ namespace, name, headers }: SessionRequest): Promise<UpgradeResult> {
+  async #upgrade(sessionRequest: SessionRequest): Promise<UpgradeResult> {
+    const { namespace, name, headers } = sessionRequest;
     const offer = offerOf(headers);
-    const connect = async (pod: AgentPod, { metadata }: Run) =>
-      handshake(await this.#link(pod), `/runs/${metadata.uid}/session`, offer);
+    const connect = async (pod: AgentPod, session: Run) => {
+      await requireWorkspaceUse(session, sessionRequest);
+      return handshake(await this.#link(pod), `/runs/${session.metadata.uid}/session`, offer);
+    };
     const deadline = AbortSignal.timeout(openingWaitMs);
     let run = await this.#client.of(runs).get({ namespace, name });
     run = await followOpening(this.#client, run, deadline, (next) => this.#claimant(next) !== undefined);

@@ -1,7 +1,7 @@
 /** Tests sessions on a real cluster, with the platform image and the caller's permissions. */
 
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { runtimes } from "#api/resources.ts";
+import { persistentWorkspaces, runtimes } from "#api/resources.ts";
 import { networkPolicies, pods } from "#kube/builtin.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { openSession } from "#sdk/sessions/open.ts";
@@ -59,6 +59,26 @@ test("krt needs both get on the named runs/session and get on runs", async () =>
   expect(await exec("both", [one, onRuns("get")], other.run.name)).toMatchObject(denied(/runs\/session/));
   expect(await exec("reader", [onRuns("get", "list", "watch")], "mine")).toMatchObject(denied(/runs\/session/));
   expect(await exec("blind", [one], "mine")).toMatchObject(denied(/get.*runs/));
+});
+
+test("connecting to a session in a workspace also requires use on that workspace", async () => {
+  const workspace = { name: "reports" };
+  await adminClient()
+    .of(persistentWorkspaces)
+    .create({ metadata: { ...workspace, namespace: namespace.name }, spec: { runtime: "bash" } });
+  await using session = await openSession({ runtime: "bash", spec: { workspace } }, context());
+  const exec = async (user: string, usable: string) => {
+    const use = { apiGroups: ["kruntimes.io"], resources: ["persistentworkspaces/use"], verbs: ["use"] };
+    const rules = [inSessions, onRuns("get"), { ...use, resourceNames: [usable] }];
+    await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, user, rules) }));
+    return await krt.run(["session", "exec", "-n", namespace.name, session.run.name, "--", "echo", "in"]);
+  };
+
+  expect(await exec("colleague", "reports")).toEqual({ code: 0, stdout: "in\n", stderr: "" });
+  expect(await exec("stranger", "other")).toMatchObject({
+    stdout: "",
+    stderr: expect.stringContaining("persistentworkspaces/use"),
+  });
 });
 
 test("by default a role with get on everything can connect, and krt doctor names it", async () => {

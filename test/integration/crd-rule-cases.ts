@@ -87,9 +87,17 @@ const runCases: Record<string, RuleCase> = {
     { mode: { function: { handler: "a.b" } } },
     by("spec.source", /a function requires either source.inline with source.inlinePath/),
   ),
-  "a session in a workspace": run(
-    { mode: { session: {} }, workspace: { name: "w" } },
-    by("spec.workspace", /a session cannot use a workspace/),
+  "a snapshot in a workspace": run(
+    { source: undefined, mode: { session: { snapshot: "s" } }, workspace: { name: "w" } },
+    by("spec.workspace", /cannot set source, snapshot or home/),
+  ),
+  "an automatic pause in a workspace": run(
+    { source: undefined, mode: { session: { pauseOnDrain: true } }, workspace: { name: "w" } },
+    by("spec.workspace", /remove pauseOnDrain and pauseOnTimeout/),
+  ),
+  "a pause in a workspace": run(
+    { source: undefined, mode: { session: {} }, workspace: { name: "w" }, paused: true },
+    by("spec.paused", /a session in a workspace cannot be paused/),
   ),
   "draining a task": run(
     { termination: { mode: "Drain" } },

@@ -10,7 +10,7 @@ import { Sandbox, type SandboxOpts } from "@e2b/code-interpreter";
 import { Template } from "e2b";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { encodeE2bKey } from "#api/gateway/e2b.ts";
-import { runs, runtimes } from "#api/resources.ts";
+import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
@@ -388,6 +388,18 @@ describe("access", () => {
     const received = await (await get(own.trafficAccessToken)).json();
     expect(received).toMatchObject(target);
     expect(Object.keys(received as object).filter((name) => /token|key/.test(name))).toEqual([]);
+  });
+
+  test("is never given to a session in a workspace, even if it is labeled as a sandbox", async () => {
+    const { metadata } = await cluster.get(runs, sandbox.sandboxId);
+    const { namespace = "", labels = {}, annotations = {} } = metadata;
+    const name = `${namespace}-${"0".repeat(20)}`;
+    await cluster.create(persistentWorkspaces, { metadata: { name, namespace }, spec: { runtime: "python" } });
+    const spec = { runtime: "python", workspace: { name }, mode: { session: {} } };
+    const run = await cluster.create(runs, { metadata: { name, namespace, labels, annotations }, spec });
+    onTestFinished(async () => void (await cluster.client.of(runs).delete(run.metadata)));
+
+    await expect(Sandbox.connect(name)).rejects.toThrow(/not found/);
   });
 
   test("to a port without a token needs the operator's consent", async () => {

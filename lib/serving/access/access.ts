@@ -1,7 +1,8 @@
 import { hash } from "node:crypto";
 import { group, version } from "#api/labels.ts";
 import { sessionsGroup, sessionsVersion } from "#api/sessions/api.ts";
-import { reviewAccess } from "#kube/access-review.ts";
+import { useOfWorkspace } from "#api/workspaces/permission.ts";
+import { type ResourceAttributes, reviewAccess } from "#kube/access-review.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
@@ -87,19 +88,41 @@ export class AccessControl {
     object: { readonly namespace: string; readonly name?: string },
   ): Promise<void> {
     const { namespace, name } = object;
-    const key = JSON.stringify([verb, namespace, name, user]);
-    const ttl = (why: string | undefined) => (why === undefined ? allowedTtlMs : deniedTtlMs);
-    const denial = await this.#permissions.get(key, ttl, async () => {
-      const attributes = { ...permissions[verb], resource: "runs", ...object };
-      const review = await reviewAccess(this.#transport, user, attributes, reviewTimeoutMs);
-      return review.allowed ? undefined : review.why;
-    });
+    const denial = await this.#denial(user, { ...permissions[verb], resource: "runs", ...object });
     if (denial === undefined) return;
     const description = name === undefined ? `runs in ${namespace}` : `Run ${namespace}/${name}`;
     const permission = permissions[verb];
     const resource = `runs.${permission.group}${"subresource" in permission ? `/${permission.subresource}` : ""}`;
     const message = `${user.username} may not ${verb} ${description}: this requires the verb ${permission.verb} on ${resource}`;
     throw new StatusError(failure(403, "Forbidden", denial === "" ? message : `${message} (${denial})`));
+  }
+
+  /** A session in a workspace can read and change all of its files. @throws StatusError 403 or 503 */
+  async demandWorkspace(
+    user: Requester,
+    workspace: { readonly namespace: string; readonly name: string },
+  ): Promise<void> {
+    const { namespace, name } = workspace;
+    const denial = await this.#denial(user, { ...useOfWorkspace, namespace, name }).catch((cause: unknown) => {
+      const message = `could not check permission to use PersistentWorkspace ${namespace}/${name}; try again`;
+      throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause });
+    });
+    if (denial === undefined) return;
+
+    const { verb, resource, subresource } = useOfWorkspace;
+    const message = `${user.username} may not connect to a session in PersistentWorkspace ${namespace}/${name}: this requires the verb ${verb} on ${resource}/${subresource}`;
+    throw new StatusError(failure(403, "Forbidden", denial === "" ? message : `${message} (${denial})`));
+  }
+
+  /** Returns the authorizers' reason for a denial, which can be empty, or undefined if the request is allowed. */
+  #denial(user: Requester, attributes: ResourceAttributes): Promise<string | undefined> {
+    const { verb, resource, namespace, name } = attributes;
+    const key = JSON.stringify([verb, resource, namespace, name, user]);
+    const ttl = (why: string | undefined) => (why === undefined ? allowedTtlMs : deniedTtlMs);
+    return this.#permissions.get(key, ttl, async () => {
+      const review = await reviewAccess(this.#transport, user, attributes, reviewTimeoutMs);
+      return review.allowed ? undefined : review.why;
+    });
   }
 }
 

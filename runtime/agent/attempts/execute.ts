@@ -35,13 +35,14 @@ export function executeRequest(
   { script, variables, shared }: Omit<PreparedAttempt, "event">,
 ): ExecuteRequest {
   const { identity } = run.spec;
-  const backgroundOwner = sharesIn(run);
+  // The processes of a session belong to the session. A workspace with a TTL would stop them while it is still open.
+  const backgroundOwner = run.spec.mode?.session === undefined ? sharesIn(run) : undefined;
   const ownPaths = [
     layout.workingDirectory,
     layout.runDirectory,
     ...(layout.workspace ? [layout.workspace.reserved] : []),
   ];
-  if (layout.workspace !== undefined && backgroundOwner !== undefined) ownPaths.push(layout.workspace.tmp);
+  if (layout.workspace !== undefined && sharesIn(run) !== undefined) ownPaths.push(layout.workspace.tmp);
   return {
     ...(backgroundOwner !== undefined && { backgroundOwner }),
     runUid: run.metadata.uid,

@@ -67,8 +67,7 @@ export async function prepare(
   layout: RunLayout,
   signal: AbortSignal,
 ): Promise<PreparedAttempt> {
-  const isRestored = workspaces.get(stored.spec.workspace?.name ?? "")?.spec.restoreFrom !== undefined;
-  const run = isRestored ? withLocalPaths(stored, deps.files.root, deps.self.podUid) : stored;
+  const run = localized(deps, workspaces, stored);
   const lookup = new Lookup(deps.references, deps.self.runtime, run.spec.workspace?.name);
   let variables: ProgramEnvironment | undefined;
   try {
@@ -105,6 +104,24 @@ export async function prepare(
     if (error instanceof StoreUnavailableError) return failed("SourceFailed", `source.upload: ${message}`);
     return failed("StartFailed", `could not create the Run's directories: ${message}`);
   }
+}
+
+/** Reads the variables of a service again, after an agent restart. */
+export async function reloadVariables(
+  { deps, workspaces }: AttemptDeps & { readonly workspaces: Workspaces },
+  stored: Run,
+  layout: RunLayout,
+): Promise<{ readonly variables: ProgramEnvironment; readonly shared?: SharedVariables }> {
+  const run = localized(deps, workspaces, stored);
+  const variables = await programEnvironment(run.spec, new Lookup(deps.references, deps.self.runtime));
+  if (sharesIn(run) === undefined) return { variables };
+
+  return { variables, shared: await sharedVariables(deps.files, run, layout, variables.env) };
+}
+
+function localized({ files, self }: AgentDeps, workspaces: Workspaces, run: Run): Run {
+  const isRestored = workspaces.get(run.spec.workspace?.name ?? "")?.spec.restoreFrom !== undefined;
+  return isRestored ? withLocalPaths(run, files.root, self.podUid) : run;
 }
 
 async function prepareShared(

@@ -1,4 +1,4 @@
-/** Gives a task with `spec.install` the packages of its project. */
+/** Gives a task or a session with `spec.install` the packages of its project. */
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { isInstalling } from "#api/runs/spec.ts";
@@ -77,7 +77,10 @@ export async function providePackages(
 }
 
 async function report(context: AttemptContext, attempt: Attempt, type: "INSTALL" | "INSTALLED"): Promise<void> {
-  const { assignmentEpoch } = attempt.run.status ?? {};
+  const { assignmentEpoch, phase } = attempt.run.status ?? {};
+  // A restarted agent provides the packages of an open session again, and an open session has no such status.
+  if (phase === "Ready" || phase === "Finalizing") return;
+
   const isDone = ({ status }: Run) =>
     status?.phase === "Running" &&
     status.assignmentEpoch === assignmentEpoch &&

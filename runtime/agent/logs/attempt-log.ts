@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import { sharedOf } from "#api/runs/spec.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
 import { sharedMasks } from "#runtime/agent/sharing/masks.ts";
@@ -67,7 +68,7 @@ export class AttemptLog {
     const workspace = sharesIn(run);
     if (workspace === undefined) return {};
     const hasToken = (value: string) => this.#tokens.some((token) => value.includes(token));
-    const shared = await sharedMasks(this.#deps, { workspace, ...run.spec.mode?.task?.shared }, this.secrets, hasToken);
+    const shared = await sharedMasks(this.#deps, { workspace, ...sharedOf(run.spec) }, this.secrets, hasToken);
     this.#keepShared(shared.secrets);
     this.#maskedSecretValues = shared.secretValues;
     return {

@@ -5,12 +5,10 @@ import { asError } from "#kube/outcome.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { RunEvent } from "#machines/run/machine.ts";
 import type { Breach, ExecuteRequest } from "#runtime/executor-client.ts";
-import { programEnvironment } from "#runtime/references/environment.ts";
-import { Lookup } from "#runtime/references/lookup.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
 import { executeRequest, killAttempt } from "../attempts/execute.ts";
-import type { PreparedAttempt } from "../attempts/prepare.ts";
+import { type PreparedAttempt, reloadVariables } from "../attempts/prepare.ts";
 import type { AttemptControl, RunMode } from "../attempts/run-mode.ts";
 import type { Service } from "./service.ts";
 import { ServiceHost, type ServiceHostDeps } from "./service-host.ts";
@@ -20,8 +18,8 @@ export interface ServiceDefinition extends Pick<RunMode, "stage">, Partial<Pick<
   readonly timeouts: { readonly leaseTimeoutSeconds?: number; readonly idleTimeoutSeconds?: number };
   /** Whether requests survive an agent restart, so that a draining service must be opened again. */
   readonly reopensToDrain: boolean;
-  /** Adjusts the settings with which the service's processes start. */
-  configure?(base: ExecuteRequest, signal: AbortSignal): Promise<ExecuteRequest>;
+  /** Adjusts the settings with which the service's processes start. Returns an event if that fails. */
+  configure?(base: ExecuteRequest, signal: AbortSignal): Promise<ExecuteRequest | AttemptEvent>;
   create(base: ExecuteRequest, changed: () => void): Service;
   /** Explains an expected error from opening the service. */
   failureOf?(error: unknown): { reason: RunFailureReason; message: string } | undefined;
@@ -51,6 +49,7 @@ export class ServiceMode implements RunMode {
     // A session can receive files before it runs a command. If this call fails, the first command opens the account.
     await this.#context.deps.executor.account(request).catch(() => undefined);
     const base = (await this.#definition.configure?.(request, signal)) ?? request;
+    if ("type" in base) return base;
     signal.throwIfAborted();
     this.host = this.#createHost(base);
     try {
@@ -116,9 +115,9 @@ export class ServiceMode implements RunMode {
     if (this.host === undefined && isFinalizing(attempt.run) && !this.#definition.reopensToDrain) {
       await (await attempt.log.openFor(attempt.run, attempt.id)).end();
     } else if (this.host === undefined) {
-      const variables = await programEnvironment(attempt.run.spec, new Lookup(deps.references, deps.self.runtime));
-      attempt.log.keepSecret(variables.secrets);
-      const event = await this.start({ variables }, shutdownSignal);
+      const reloaded = await reloadVariables(this.#context, attempt.run, attempt.layout);
+      attempt.log.keepSecret(reloaded.variables.secrets);
+      const event = await this.start(reloaded, shutdownSignal);
       if (event.type !== "STARTED") return control.send(event);
       control.onReopened();
     }

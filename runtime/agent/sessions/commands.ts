@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import type { CommandOperation, TerminalSize } from "#api/sessions/api.ts";
 import type { StopCause } from "#machines/session-operation/machine.ts";
 import {
@@ -23,6 +24,11 @@ export interface CommandDeps {
   readonly executor: ExecutorClient;
   /** The base of every command's request. Its working directory is the session's directory. */
   readonly base: ExecuteRequest;
+  /**
+   * The default directory of commands. It can be any directory of the container, so it must not become the session's
+   * directory, in which the agent reads and writes files for clients.
+   */
+  readonly workingDir?: string | undefined;
 }
 
 /** Bytes for a command's standard input, or a new size for its terminal. */
@@ -129,13 +135,16 @@ export class Commands {
    * Sends STARTED to the operation when the executor has accepted the command, or ends the operation with a failure.
    */
   async execute(operation: Operation, command: CommandOperation): Promise<void> {
-    const { base } = this.#deps;
+    const { base, workingDir } = this.#deps;
     const { directory, terminal, input } = command;
     try {
       const request: ExecuteRequest = {
         ...base,
         ...this.#id(operation),
-        workingDir: this.#paths.commandDirectory(directory),
+        workingDir:
+          directory === undefined && workingDir !== undefined
+            ? posix.resolve(base.workingDir, workingDir)
+            : this.#paths.commandDirectory(directory),
         args: command.argv ?? shellArguments(command.shell ?? ""),
         env: { ...base.env, ...(terminal && { TERM: "xterm-256color" }), ...command.env },
         description: (command.shell ?? command.argv?.join(" ") ?? "").slice(0, maxDescriptionLength).toWellFormed(),

@@ -1,8 +1,10 @@
 import type { Run } from "#api/kinds/run.ts";
+import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { parseDuration } from "#util/duration.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
+import { providePackages } from "../dependencies/provide.ts";
 import type { AgentDeps } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { ServiceMode } from "../services/service-mode.ts";
@@ -23,7 +25,10 @@ export function sessionMode(context: AttemptContext, attempt: Attempt, spec: Ses
     timeouts: spec,
     reopensToDrain: true,
     stage: (signal) => restoreSession(context, attempt.run, attempt.layout, signal),
-    configure: (base, signal) => withHome(context.deps, attempt.run, base, signal),
+    configure: (base, signal) =>
+      attempt.run.spec.workspace === undefined
+        ? withHome(context.deps, attempt.run, base, signal)
+        : inWorkspace(context, attempt, base, signal),
     create: (base, changed) =>
       new Session({
         clock,
@@ -31,6 +36,7 @@ export function sessionMode(context: AttemptContext, attempt: Attempt, spec: Ses
         executor,
         files,
         base,
+        workingDir: spec.workingDir,
         changed,
         mask: attempt.log.mask,
         snapshot: async (signal) => ({
@@ -48,7 +54,22 @@ export function sessionMode(context: AttemptContext, attempt: Attempt, spec: Ses
   });
 }
 
-/** Gives a session with `spec.mode.session.home` one directory as its home and its working directory. */
+/** Returns the settings for the processes of a session in a workspace, or the event that ends the attempt. */
+async function inWorkspace(
+  context: AttemptContext,
+  attempt: Attempt,
+  base: ExecuteRequest,
+  signal: AbortSignal,
+): Promise<ExecuteRequest | AttemptEvent> {
+  // Opening the log also loads the values of `shared` that the session's outputs and errors must not reveal.
+  await attempt.log.openFor(attempt.run, attempt.id);
+  const request = await providePackages(context, attempt, base, signal);
+  if ("type" in request) return request;
+
+  // Only the installation writes to the log.
+  await attempt.log.end(attempt.run, attempt.layout);
+  return request;
+}
 
 /**
  * Creates a link unless the path is mounted, and succeeds if the path leads to the working directory. The kubelet sets

@@ -26,12 +26,17 @@ export function requireStore(store: ArtifactStore | undefined, { self }: AgentDe
 }
 
 /** @param retryMs how long to retry while the store is down */
-export function saveSession(
+export async function saveSession(
   context: AttemptDeps,
   { run, layout }: { readonly run: Run; readonly layout: RunLayout },
   signal: AbortSignal,
   retryMs = clientRetryMs,
 ): Promise<ArtifactRef> {
+  if (run.spec.workspace !== undefined)
+    throw new ArtifactInvalidError(
+      "a session in a workspace cannot take snapshots, because other Runs share its files",
+    );
+
   const { deps } = context;
   const { files, trees, random, clock } = deps;
   const save = (store: ArtifactStore | undefined) =>

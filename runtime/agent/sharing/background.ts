@@ -2,16 +2,18 @@
  * Processes that Runs with `shared` leave behind keep running until their workspace is deleted or gets a TTL, which
  * signals that its users have finished.
  */
+
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
+import { sharedOf } from "#api/runs/spec.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { done } from "#kube/outcome.ts";
 import { type AgentDeps, killGraceMs } from "#runtime/agent/deps.ts";
 
 /** Returns the name of the workspace through which the Run shares with other Runs. */
-export const sharesIn = ({ spec }: Run): string | undefined => spec.mode?.task?.shared && spec.workspace?.name;
+export const sharesIn = ({ spec }: Run): string | undefined => sharedOf(spec) && spec.workspace?.name;
 
 /** Whether the workspace's background processes should be stopped. */
 export const hasEnded = ({ metadata, spec }: PersistentWorkspace): boolean =>

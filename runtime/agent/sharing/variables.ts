@@ -2,6 +2,7 @@
 
 import type { Run } from "#api/kinds/run.ts";
 import { deniedNodeOptionsVariable } from "#api/runs/environment.ts";
+import { sharedOf } from "#api/runs/spec.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
@@ -37,7 +38,7 @@ export async function sharedVariables(
     return checked;
   };
   const [written, directories] = await Promise.all([startWith("env"), startWith("path")]);
-  const ownNames = spec.mode?.task?.shared?.ownEnv ?? [];
+  const ownNames = sharedOf(spec)?.ownEnv ?? [];
   const inherited = written.entries.filter(({ key }) => !ownNames.includes(key));
   const { TMPDIR = workspace.sharedTmp, ...passedEnv } = Object.fromEntries(
     inherited.map(({ key, value }) => [key, value]),
