@@ -1,38 +1,77 @@
 /**
  * `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission.
  */
-import { initialInputOf } from "#api/artifacts/initial-input.ts";
-import type { RunSpec } from "#api/kinds/run.ts";
-import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { annotations, labels, workflowSecrets } from "#api/labels.ts";
-import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
 import { createRun } from "#sdk/runs/runs.ts";
+import { printable } from "#sdk/text.ts";
 import { formatDuration } from "#util/duration.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
 import { childWorkspaceName, workspaceFacts } from "#workflows/children/workspace.ts";
 import { listOf } from "#workflows/compile/field-error.ts";
 import { CliError } from "../errors.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { type InteractiveFlags, interactionOf, runInteractively } from "../sessions/workspace-shell.ts";
 import type { ClusterContext } from "./context.ts";
+import { readStepSettings } from "./exec-step.ts";
 import { followRun } from "./follow-run.ts";
 import { resolveRunName } from "./latest-run.ts";
+
+export interface ExecFlags extends InteractiveFlags {
+  readonly job?: string;
+  readonly directory?: string;
+}
 
 /** Returns the exit code of the command. */
 export async function execInJob(
   runName: string,
   args: string[],
-  { job, timeout }: { readonly job?: string; readonly timeout?: number },
+  flags: ExecFlags,
   cluster: ClusterContext,
-): ReturnType<typeof followRun> {
-  const { client, namespace } = cluster;
+): Promise<ExitCode> {
+  const { client, namespace, env } = cluster;
+  const interaction = interactionOf(args, flags, env);
   const owner = await client.of(workflowRuns).get({ name: await resolveRunName(runName, cluster), namespace });
-  const [id, { phase, steps, workflowRunName, attempt = 1, collision = 0, opened }] = selectJob(
-    owner,
-    job?.split("/")[0],
-  );
+  const [id, job] = selectJob(owner, flags.job?.split("/")[0]);
+  const workspace = await findWorkspace(owner, id, job, cluster);
+
+  const settings = await readStepSettings({ owner, job, workspace, directory: flags.directory }, cluster);
+  const { step, spec, shared, workingDir, script, warnings } = settings;
+  const metadata = {
+    generateName: "exec-",
+    labels: { [labels.exec]: owner.metadata.uid },
+    annotations: { [annotations.execJob]: id },
+  };
+  const program = { shared, ...(workingDir !== undefined && { workingDir }) };
+  for (const warning of warnings) env.err.write(`krt: warning: ${printable(warning)}\n`);
+
+  if (interaction !== undefined) {
+    const subject = step === undefined ? `job "${id}"` : `step "${step}" of job "${id}"`;
+    const run = { metadata, spec: { ...spec, mode: { session: program } } };
+    return runInteractively({ run, workspace, subject, script, args, interaction }, flags, cluster);
+  }
+
+  const task = {
+    ...spec,
+    ...(script !== undefined && { source: { inline: script } }),
+    mode: { task: { ...program, args } },
+    ...(flags.timeout !== undefined && { timeout: formatDuration(flags.timeout) }),
+  };
+  return followRun(await createRun({ metadata, spec: task }, cluster), cluster);
+}
+
+/** @throws CliError if no command can run in the job's workspace */
+async function findWorkspace(
+  owner: WorkflowRun,
+  id: string,
+  { phase, steps, workflowRunName, attempt = 1, collision = 0, opened }: JobStatus,
+  { client, namespace }: ClusterContext,
+): Promise<PersistentWorkspace> {
   const unavailable = (reason: string | undefined, advice: string) =>
     new CliError(`cannot run a command in job "${id}", because ${reason}`, { advice, exitCode: exitCodes.rejected });
   if (workflowRunName !== undefined)
@@ -48,38 +87,7 @@ export async function execInJob(
       reason,
       "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space. To keep files longer, store them as artifacts.",
     );
-  const stepSpec = await specOfSteps(steps, cluster);
-  const maskedKeys = stepSpec?.mode?.task?.shared?.maskedKeys;
-  const project = stepSpec && initialInputOf(stepSpec);
-  const spec = {
-    runtime: found.spec.runtime,
-    workspace: { name },
-    mode: { task: { args, shared: { maskedSecret: workflowSecrets, ...(maskedKeys && { maskedKeys }) } } },
-    ...(project && stepSpec.install && { install: stepSpec.install, artifactInputs: [project] }),
-    ...(timeout !== undefined && { timeout: formatDuration(timeout) }),
-  };
-  const metadata = {
-    generateName: "exec-",
-    labels: { [labels.exec]: owner.metadata.uid },
-    annotations: { [annotations.execJob]: id },
-  };
-  return followRun(await createRun({ metadata, spec }, cluster), cluster);
-}
-
-/**
- * The command gets the masks of the job's steps, and the packages of its scripts. Built-in actions have no packages.
- */
-async function specOfSteps(steps: readonly StepStatus[], { client, namespace }: ClusterContext) {
-  let spec: RunSpec | undefined;
-  for (const { runName: name } of steps.flatMap((step) => step.steps ?? [step])) {
-    const run = name === undefined ? undefined : await ignoreNotFound(client.of(runs).get({ name, namespace }));
-    if (run === undefined) continue;
-    // Repeating a failed installation would prevent the command from running at all.
-    const { install: _install, ...withoutInstall } = run.spec;
-    spec = run.status?.reason === "InstallFailed" ? withoutInstall : run.spec;
-    if (spec.install !== undefined || initialInputOf(spec) === undefined) break;
-  }
-  return spec;
+  return found;
 }
 
 function selectJob({ metadata, status }: WorkflowRun, wanted: string | undefined): [string, JobStatus] {

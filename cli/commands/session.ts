@@ -18,7 +18,14 @@ import type { VerbFlags } from "../kinds/types.ts";
 import { tableLines } from "../output/table.ts";
 import { copy, parseCopy } from "../sessions/copy.ts";
 import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
-import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
+import {
+  attachTerminal,
+  defaultShell,
+  detach,
+  follow,
+  requireTerminal,
+  terminalSize,
+} from "../sessions/interactive.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
 import { addPortCommands } from "../sessions/port-commands.ts";
 import { addSnapshotCommands } from "../sessions/snapshots.ts";
@@ -135,7 +142,7 @@ export const addSession: AddCommand = (parent, env, end) => {
   )
     .argument("[NAME]", "name of the session")
     .option("-r, --runtime <name>", "Runtime to use for a new session", "bash")
-    .option("--command <text>", "shell to run", "if command -v bash > /dev/null; then exec bash; else exec sh; fi")
+    .option("--command <text>", "shell to run", defaultShell)
     .action(async (name: string | undefined, flags: StartFlags & { readonly command: string }) => {
       requireTerminal(env);
       const run = (session: Session) =>

@@ -4,14 +4,19 @@ import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 
+/** Starts the best shell that the image has. */
+export const defaultShell = "if command -v bash > /dev/null; then exec bash; else exec sh; fi";
+
 /** Returns the size of the user's terminal. */
 export const terminalSize = ({ out }: Pick<Environment, "out">) => ({ columns: out.columns(), rows: out.rows() });
 
+export const hasTerminal = ({ input, out }: Environment): boolean => input.isTerminal && out.isTerminal;
+
 /** @throws CliError if there is no interactive terminal */
-export function requireTerminal({ input, out, invokedAs }: Environment): void {
-  if (input.isTerminal && out.isTerminal) return;
+export function requireTerminal(env: Environment, alternative = "session exec NAME -- COMMAND"): void {
+  if (hasTerminal(env)) return;
   throw new CliError("an interactive shell requires a terminal", {
-    advice: `To run a command without a terminal, use \`${invokedAs} session exec NAME -- COMMAND\`.`,
+    advice: `To run a command without a terminal, use \`${env.invokedAs} ${alternative}\`.`,
   });
 }
 
@@ -26,12 +31,21 @@ function whenInterrupted({ interrupted }: Environment, listener: () => void): ()
 
 /**
  * Connects the user's terminal to the command's terminal until the command exits. Forwards every key, including Ctrl-C.
+ *
+ * @param onActivity called for all input and output
  */
-export async function attachTerminal(command: SessionCommand, env: Environment): Promise<ExitCode> {
+export async function attachTerminal(
+  command: SessionCommand,
+  env: Environment,
+  onActivity?: () => void,
+): Promise<ExitCode> {
   const keyboard = env.input.open(true);
   const unsubscribe = env.out.onResize(() => command.resize(terminalSize(env)));
   const typing = async () => {
-    for await (const keys of keyboard.bytes) await command.write(keys);
+    for await (const keys of keyboard.bytes) {
+      onActivity?.();
+      await command.write(keys);
+    }
   };
   typing().catch(() => {}); // closed below
   const hungUp = Promise.withResolvers<ExitCode>();
@@ -41,7 +55,10 @@ export async function attachTerminal(command: SessionCommand, env: Environment):
   );
   let message: string | undefined;
   const showing = async () => {
-    for await (const { data } of command.output) env.out.write(data);
+    for await (const { data } of command.output) {
+      onActivity?.();
+      env.out.write(data);
+    }
     const result = await command.result;
     message = result.message;
     return result.exitCode;
@@ -60,16 +77,25 @@ export async function attachTerminal(command: SessionCommand, env: Environment):
 }
 
 /** Shows a command's output until it exits. Ctrl-C terminates the command. */
-export async function follow(command: SessionCommand, env: Environment, withInput: boolean): Promise<ExitCode> {
+export async function follow(
+  command: SessionCommand,
+  env: Environment,
+  withInput: boolean,
+  onActivity?: () => void,
+): Promise<ExitCode> {
   const stopListening = whenInterrupted(env, () => command.cancel());
   const input = withInput ? env.input.open(false) : undefined;
   const feeding = async () => {
-    for await (const piece of input?.bytes ?? []) await command.write(piece);
+    for await (const piece of input?.bytes ?? []) {
+      onActivity?.();
+      await command.write(piece);
+    }
     await command.end();
   };
   if (withInput) feeding().catch(() => {}); // closed below
   try {
     for await (const { stream, data, afterGap } of command.output) {
+      onActivity?.();
       if (afterGap) env.err.write("krt: some earlier output of this command is no longer available\n");
       (stream === "stdout" ? env.out : env.err).write(data);
     }

@@ -132,6 +132,8 @@ export const assembly: readonly string[] = [
   "cli/local/prepare.ts",
   "cli/local/preview.ts",
   "cli/local/run.ts",
+  "cli/cluster/exec-in-job.ts",
+  "cli/cluster/exec-step.ts",
   "cli/cluster/workflow-failures.ts",
   "cli/cluster/workflow-logs.ts",
   "cli/local/run-plan.ts",

@@ -1,6 +1,7 @@
 /** These tests use npm. test/extended/node-tools.test.ts tests the tools that come from the public registry. */
 import { execFile, execFileSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
+import { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
@@ -13,6 +14,7 @@ import { packFolder } from "#sdk/source/pack-folder.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, namespace } from "./support/cluster.ts";
 import { startGitServer } from "./support/git-server.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 import {
   job,
   type NodeWorkflows,
@@ -97,6 +99,9 @@ describe("a Workflow", { timeout: 120_000 }, () => {
       items: { "runs-on": "bash", batch: { completions: 2, run: "app | grep new" } },
     });
     expect(await workflows.logOf("edited")).toContain("new 1.0.0");
+    const input = { isTerminal: false, open: () => ({ bytes: Readable.from([]), close() {} }) };
+    const inSession = ["workflow", "exec", "edited", "--job", "a", "--stdin", "--", "app"];
+    expect((await krtInProcess(workflows.cluster.cluster.kubeconfig, inSession, { input })).out).toBe("new 1.0.0\n");
     expect(registry.requests).toEqual([]);
   });
 

@@ -7,6 +7,7 @@ import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
+import { krtInTerminal } from "./support/krt-in-terminal.ts";
 import { startPackageIndex, wheel } from "./support/package-index.ts";
 
 const password = "correct-horse";
@@ -82,6 +83,21 @@ test("jobs share one installation, and an edit of the code installs nothing", as
   expect(await logOf("edited")).toMatch(/greeting 1.0.0\n.*new/);
   expect(index.requests).toEqual([]);
   expect((await krt("workflow", "exec", "edited", "--job", "a", "--", "greet")).out).toContain("greeting 1.0.0");
+}, 120_000);
+
+test("pdb debugs a failed step in a real terminal, with the step's packages and variables", async () => {
+  const report = 'import os, greeting\nrows = int(os.environ["ROWS"])\nprint(1 / rows)\n';
+  const steps = [{ env: { ROWS: "0" }, "working-directory": "src", run: "python report.py" }];
+  await start("debug", { ...pinned, "src/report.py": report }, { a: { "runs-on": "bash", steps } });
+  expect(await logOf("debug", "Failed")).toContain("ZeroDivisionError");
+
+  const terminal = krtInTerminal(cluster.cluster.kubeconfig, ["workflow", "exec", "debug"]);
+  await terminal.answer(/not masked.*[$#] $/s, "python -m pdb report.py\r");
+  await terminal.answer(/\(Pdb\) $/, "continue\r");
+  await terminal.answer(/ZeroDivisionError.*\(Pdb\) $/s, "p greeting.version, rows, os.isatty(0)\r");
+  await terminal.answer(/\('1.0.0', 0, True\).*\(Pdb\) $/s, "os._exit(6)\r");
+  await terminal.answer(/[$#] $/, "exit\r");
+  expect(await terminal.exitCode).toBe(6);
 }, 120_000);
 
 test.runIf(strictestConfinement === "Required")("a confined job cannot change the shared packages", async () => {

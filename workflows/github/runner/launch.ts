@@ -1,7 +1,9 @@
 /**
  * How a child Run starts the step runner. The controller imports this file, so it must not import the runner itself.
  */
+
 import { podPaths } from "#api/runtimes/pod-layout.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import type { StepRequest } from "../../step-runner/protocol.ts";
 
 /** The limit on `source.inline`. */
@@ -16,12 +18,16 @@ export const stepNodeArguments: readonly string[] = [
 
 /**
  * The injector copies kruntimes into every Pod that uses the built-in executor. A local cluster has no such volume, so
- * it sets two variables instead. The shell never reads past `exec`.
+ * it sets two variables instead.
  */
+const findProgram = `program=\${KRUNTIMES_PROGRAM:-${podPaths.executor}/kruntimes}`;
+const runner = `\${KRUNTIMES_NODE:+"$KRUNTIMES_NODE" ${stepNodeArguments.join(" ")}} "$program" github-step`;
+
+/** The shell never reads past `exec`. */
 const header = `#!/bin/sh
-program=\${KRUNTIMES_PROGRAM:-${podPaths.executor}/kruntimes}
+${findProgram}
 [ -f "$program" ] || { echo "::error::GitHub workflows require a Runtime with the built-in executor (server.type: Injected)"; exit 127; }
-exec \${KRUNTIMES_NODE:+"$KRUNTIMES_NODE" ${stepNodeArguments.join(" ")}} "$program" github-step "$0"
+exec ${runner} "$0"
 `;
 
 /**
@@ -41,4 +47,36 @@ export function launch(request: StepRequest): { readonly source: { readonly inli
 /** Reads the request from a script that {@link launch} created. */
 export function requestIn(script: string): StepRequest {
   return JSON.parse(script.slice(script.lastIndexOf("\n# ") + 3));
+}
+
+/** Returns the request of a Run's script, or undefined if the script does not start the step runner. */
+export const findRequest = (script: string | undefined): StepRequest | undefined =>
+  script?.includes('"$program" github-step "$0"\n# {') ? tryOrUndefined(() => requestIn(script)) : undefined;
+
+/** Makes the runner print shell commands that enter the environment of a step, instead of running the step. */
+export const environmentFlag = "--environment";
+
+/** A session has no script, so the request arrives in numbered variables with this prefix. */
+export const requestVariablePrefix = "KRT_STEP_REQUEST_";
+
+/** The runner of an older Pod takes the flag for a script that does not exist, and fails. */
+const enterScript = `#!/bin/sh
+${findProgram}
+krt_commands=$(${runner} ${environmentFlag} 2> /dev/null) ||
+  echo "krt: this Pod cannot provide the variables and the directory of a GitHub step, probably because it runs an older release" >&2
+eval "$krt_commands"
+exec "$@"
+`;
+
+export interface EnterRequest {
+  readonly request: StepRequest;
+  /** Replaces the step's working directory. It is relative to `GITHUB_WORKSPACE`. */
+  readonly directory?: string | undefined;
+}
+
+/** Returns a script that runs its arguments in the environment of a step, and the variables that the script needs. */
+export function enterStep(request: EnterRequest): { script: string; env: { name: string; value: string }[] } {
+  // A character has at most four bytes, and a variable at most 120 KiB.
+  const parts = JSON.stringify(request).match(/.{1,30000}/gsu) ?? [];
+  return { script: enterScript, env: parts.map((value, index) => ({ name: requestVariablePrefix + index, value })) };
 }

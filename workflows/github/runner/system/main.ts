@@ -1,7 +1,7 @@
 /** `kruntimes github-step SCRIPT`: runs one step of a GitHub workflow. `launch.ts` creates the script. */
 import { readFileSync, writeSync } from "node:fs";
 import { formatCommand } from "../commands.ts";
-import { requestIn } from "../launch.ts";
+import { environmentFlag, requestIn } from "../launch.ts";
 import type { Environment } from "../secrets.ts";
 import type { Output } from "./job.ts";
 import { runTask } from "./task.ts";
@@ -23,6 +23,11 @@ const write: Output = (stream, data) => {
 
 /** @param env the environment of the Run, as the container's programs would see it */
 export async function main([script = ""]: readonly string[], env: Environment): Promise<void> {
+  if (script === environmentFlag) {
+    write("stdout", (await import("./enter-step.ts")).commandsToEnterStep(env));
+    process.exit(0);
+  }
+
   const request = requestIn(readFileSync(script, "utf8"));
   if (request.version !== 1) {
     const message = `this Pod cannot run version ${request.version} of a step. Wait until the Runtime's Pods have been upgraded.`;

@@ -16,11 +16,20 @@ import type { Environment } from "../secrets.ts";
  */
 const cleaner = `trap 'trap "" TERM; rm -rf "$0"' EXIT; trap exit TERM; while [ -d "$1" ]; do sleep 2 & wait; done`;
 
+interface CleanerOptions {
+  /** Starts the cleaner outside the caller's terminal, where Ctrl-C would end it. */
+  readonly detached?: boolean;
+}
+
 /**
  * The directory contains the links `tmp` and `home`, so its files move with the job. If `/tmp` is read-only, the job
  * continues without it.
  */
-export function createShortDirectory({ job, home }: Pick<JobDirectories, "job" | "home">, env: Environment): void {
+export function createShortDirectory(
+  { job, home }: Pick<JobDirectories, "job" | "home">,
+  env: Environment,
+  options: CleanerOptions = {},
+): void {
   if (lstatSync(`${job}/short`, { throwIfNoEntry: false }) !== undefined) return;
   let directory: string;
   try {
@@ -28,12 +37,16 @@ export function createShortDirectory({ job, home }: Pick<JobDirectories, "job" |
   } catch {
     return;
   }
-  fill(directory, { job, home }, env);
+  fill(directory, { job, home }, env, options);
   symlinkSync(directory, `${job}/short`);
 }
 
 /** Creates the directory again after the job has moved to another Pod. Earlier steps may have recorded its path. */
-export function restoreShortDirectory({ job, home }: JobDirectories, env: Environment): void {
+export function restoreShortDirectory(
+  { job, home }: JobDirectories,
+  env: Environment,
+  options: CleanerOptions = {},
+): void {
   const directory = tryOrUndefined(() => readlinkSync(`${job}/short`));
   if (directory === undefined || tryOrUndefined(() => readlinkSync(`${directory}/home`)) === home) return;
   try {
@@ -41,17 +54,23 @@ export function restoreShortDirectory({ job, home }: JobDirectories, env: Enviro
   } catch {
     // The Pods of a local cluster share `/tmp`, so the previous Pod may still have the directory.
     rmSync(`${job}/short`);
-    createShortDirectory({ job, home }, env);
+    createShortDirectory({ job, home }, env, options);
     return;
   }
-  fill(directory, { job, home }, env);
+  fill(directory, { job, home }, env, options);
 }
 
-function fill(directory: string, { job, home }: Pick<JobDirectories, "job" | "home">, env: Environment): void {
+function fill(
+  directory: string,
+  { job, home }: Pick<JobDirectories, "job" | "home">,
+  env: Environment,
+  options: CleanerOptions,
+): void {
   spawn("/bin/sh", ["-c", cleaner, directory, job], {
     cwd: "/",
     env: { ...env, [helperVariable]: "1" },
     stdio: "ignore",
+    ...options,
   }).unref();
   mkdirSync(`${job}/tmp`, { recursive: true });
   symlinkSync(`${job}/tmp`, `${directory}/tmp`);
