@@ -34,6 +34,16 @@ export const actions: readonly BlockTest[] = [
     output: "...to-rerun Succeeded ... attempt 4 ...",
   },
   {
+    page: "docs/concepts/debugging.md",
+    contains: "printenv REGION",
+    replace: { "sales-x7k2p": "to-debug" },
+    script: (block) => `
+      ${apply(workflowRun("to-debug", { report: job({ name: "summarize", env: { REGION: "north" }, run: "false" }) }))}
+      kubectl wait workflowrun/to-debug --for=jsonpath='{.status.phase}'=Failed --timeout=60s
+      ${block}`,
+    output: "...north",
+  },
+  {
     page: "docs/concepts/workflow-actions.md",
     contains: "--from-failed-step",
     script: (block) => {
