@@ -263,7 +263,7 @@ export const programRules: readonly CelRule[] = [
     fieldPath: ".mode.task.entrypoint",
   },
   {
-    rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+    rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.mode.task.compareInputs) && self.mode.task.compareInputs) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
     message:
       "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args",
     fieldPath: ".source",

@@ -20,6 +20,9 @@ export const reuseGuards = {
   reuseHasProblem: (_: unknown, { problem }: ReuseFacts) => problem !== undefined,
   /** The sources have been compared, and the plan is not stored yet. */
   hasNewPlan: (_: unknown, { plan }: ReuseFacts) => plan !== undefined,
+  /** The plan is stored, but the other jobs are still waiting. */
+  planIsUnconfirmed: ({ context }: { readonly context: { readonly status: WorkflowRunFields } }) =>
+    context.status.reuse?.jobs !== undefined && context.status.reuse.confirmed !== true,
 };
 
 function failReuse(fields: WorkflowRunFields, { problem: message = "", now }: ReuseFacts): WorkflowRunFields {
@@ -52,6 +55,7 @@ export const followsReuse = [
     meta: { writer: "controller" },
   },
   {
+    guard: "planIsUnconfirmed",
     actions: write(confirm),
     description: "The earlier run still has the adopted artifacts, so the other jobs can start.",
     meta: { writer: "controller" },

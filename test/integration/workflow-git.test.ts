@@ -84,6 +84,29 @@ test("every Retry keeps the commit, unless an input selects another ref", async 
   expect(await retry("pinned", "--set", "ref=main")).toMatchObject(original);
 });
 
+test("a run that reuses another commit finds the changed files, and keeps the jobs that do not name them", async () => {
+  const app = "mkdir -p fix; cd fix; ";
+  await git.push(`${app} echo 'echo 7 > "$KRUNTIME_ARTIFACTS_DIR/model"' > train.sh; echo false > report.sh
+    echo 1 > removed; echo 1 > mode; echo 1 > same; ln -s same link`);
+  const steps = [{ artifacts: [{ from: "jobs.train.artifacts.model", path: "model" }], run: "bash report.sh" }];
+  await start("fix", {
+    source: source({ directory: "fix" }),
+    jobs: { train: job("bash train.sh"), report: { needs: "train", "runs-on": "bash", steps } },
+  });
+  const first = await cluster.workflowFinished("fix");
+  await git.push(`${app} echo 'grep 7 model' > report.sh; rm removed; chmod +x mode; ln -sf mode link; touch 'new file'`);
+
+  const spec = { workflowRef: { name: "fix" }, reuse: { name: "fix" } };
+  await cluster.create(workflowRuns, { ...named("fixed"), spec });
+
+  const changedFiles = ["link", "mode", "new file", "removed", "report.sh"];
+  expect((await cluster.workflowFinished("fixed")).status).toMatchObject({
+    phase: "Succeeded",
+    reuse: { changedFiles, jobs: [{ id: "train", decision: "Keep", changes: changedFiles }, { decision: "Run" }] },
+    jobs: { train: { origin: { name: "fix" }, artifacts: first.status?.jobs?.train?.artifacts } },
+  });
+});
+
 test("called Workflows get the commit from before a gate, even if their callers have no source", async () => {
   const commit = await release("tested");
   const outputs = { saw: { value: "${{ jobs.a.outputs.saw }}" } };

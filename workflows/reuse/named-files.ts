@@ -7,8 +7,8 @@ import { isObject } from "#util/json.ts";
 
 const pathWord = /[\p{L}\p{N}_.@+/-]+/gu;
 const quotedText = /"([^"\n]+)"|'([^'\n]+)'/g;
-const pythonModule = /(?:\bimport|\s-m)\s+([\w.]+(?:\s*,\s*[\w.]+)*)/g;
-const pythonMembers = /\bfrom\s+([\w.]+)\s+import\s+\(?([\w, ]*)/g;
+const pythonModule = /(?:\bimport|\s-m) +([\w., ]+)/g;
+const pythonMembers = /\bfrom +([\w.]+) +import +(\([\w,\s]*|[\w, ]*)/g;
 const nodeExtensions = [".js", ".mjs", ".cjs", ".ts", "/index.js", "/index.ts"];
 
 /** Returns the first of these files that a string in the value names, as a path or as a module. */
@@ -44,7 +44,11 @@ function namesIn(text: string): string[] {
 const isRelative = (word: string): boolean => word.startsWith("./") || word.startsWith("../");
 
 function modulesIn(text: string): string[] {
-  const listed = (names = "") => names.split(",").map((name) => name.trim().split(" ")[0] ?? "");
+  const listed = (names = "") =>
+    names
+      .replace("(", "")
+      .split(",")
+      .map((name) => name.trim().split(" ")[0] ?? "");
   const imported = [...text.matchAll(pythonModule)].flatMap(([, names]) => listed(names));
   const members = [...text.matchAll(pythonMembers)].flatMap(([, module = "", names]) => [
     module,

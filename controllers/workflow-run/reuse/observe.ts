@@ -59,8 +59,9 @@ export function observeReuse(context: RunContext, status: WorkflowRunFields): Re
   const { reuse, jobs = {} } = status;
   const { now } = context;
   const runs = runsOf(context, status);
-  if (reuse === undefined || reuse.confirmed || runs === undefined) return undefined;
+  if (runs === undefined || reuse?.confirmed) return undefined;
   if (typeof runs === "string") return { problem: runs, now };
+  if (reuse === undefined) return undefined;
   if (reuse.jobs === undefined) return observePlan(runs, reuse, now);
 
   // Only a read that follows the write proves that no sweep has missed the adopted references.

@@ -84,7 +84,10 @@ const whileInProgress: Readonly<Record<string, HandlesEvent>> = {
   JOBS: jobsDiffer,
   PARENT_ENDING: true,
   TIME_OUT: true,
-  REUSE_SEEN: true,
+  REUSE_SEEN: (before, event) => {
+    const { jobs, confirmed } = propertiesOf(before.reuse);
+    return Boolean(field(event, "problem") || field(event, "plan") || (jobs && !confirmed));
+  },
   ...workspaceChanges,
 };
 

@@ -5,7 +5,7 @@ import type { WorkflowRunEvent, WorkflowRunSnapshot } from "#machines/workflow-r
 import { at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";
-const reuse = { name: "earlier", uid: "earlier-uid", attempt: 1 };
+const reused = { name: "earlier", uid: "earlier-uid", attempt: 1 };
 const membership = { group: "deploy", joinTime: "2025-07-06T12:00:01.000000Z" };
 
 function job(phase: JobStatus["phase"], more: Partial<JobStatus> = {}): JobStatus {
@@ -49,13 +49,13 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
   START: [
     { type: "START", jobs: ["build", "deploy"], now: at(1) },
     { type: "START", jobs: ["build", "deploy"], snapshotRef: "ci-snapshot-1a2b3c4d", now: at(1) },
-    { type: "START", jobs: ["build", "deploy"], reused: { reuse, authors: ["ann", "ben"] }, now: at(1) },
+    { type: "START", jobs: ["build", "deploy"], reused: { reuse: reused, authors: ["ann", "ben"] }, now: at(1) },
   ],
   REUSE_SEEN: [
     { type: "REUSE_SEEN", problem: message, now: at(2) },
     {
       type: "REUSE_SEEN",
-      plan: { reuse: { ...reuse, jobs: [] }, jobs: { build: job("Succeeded"), deploy: job("Waiting") } },
+      plan: { reuse: { ...reused, jobs: [] }, jobs: { build: job("Succeeded"), deploy: job("Waiting") } },
       now: at(2),
     },
     { type: "REUSE_SEEN", now: at(3) },
@@ -123,14 +123,25 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
 
 export const workflowRunWalk: Walk = {
   samples: workflowRunSamples,
-  minimumPaths: 504,
+  minimumPaths: 557,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as WorkflowRunSnapshot;
     const { jobs, reason, conditions, shutdown, suspended, observedSpecSuspend, appliedActions = [] } = context.status;
+    const { reuse } = context.status;
     const list = Object.values(jobs ?? {});
     const waits = conditions?.find((condition) => condition.type === "WorkspaceReady");
     const requested = [shutdown, suspended === true, observedSpecSuspend === true, appliedActions.length > 0];
     const isSuperseded = reason === undefined && context.status.concurrency !== undefined;
-    return [value, isSuperseded, sumOfJobs(list), list.some(isActive), reason, waits?.status, ...requested];
+    const isUnconfirmed = reuse?.jobs !== undefined && !reuse.confirmed;
+    return [
+      value,
+      isSuperseded,
+      isUnconfirmed,
+      sumOfJobs(list),
+      list.some(isActive),
+      reason,
+      waits?.status,
+      ...requested,
+    ];
   },
 };

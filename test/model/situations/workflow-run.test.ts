@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { labels } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import type { Found, RunContext, Source } from "#controllers/workflow-run/run/context.ts";
 import {
   endingObservers,
@@ -16,6 +16,7 @@ import type { WorkflowRunFields } from "#machines/workflow-run/status.ts";
 import { observedStateOf } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
+import { templatesIn } from "#workflows/templates/collect-templates.ts";
 import { at } from "../samples/samples.ts";
 import { observerSituations, type Situation, testObservers } from "./situations.ts";
 
@@ -224,12 +225,61 @@ const progress = {
   ),
 };
 
+/** A run whose earlier run has failed in job `deploy`. */
+function reusing(earlierJobs: Record<string, JobStatus> | undefined): Partial<RunContext> {
+  const { compiled } = graph();
+  const definition = {
+    spec: { jobs: { build: job, deploy: job } },
+    templates: templatesIn({ workflows: [], actions: [] }),
+  };
+  const metadata = { name: "earlier", uid: "earlier-uid", annotations: { [annotations.submitter]: "ann" } };
+  const run = { metadata, spec: {}, status: { phase: "Failed" as const, jobs: earlierJobs ?? {} } };
+  const plan = compiled.ok ? compiled.plan : expect.unreachable();
+  return {
+    run: runWith({ reuse: { name: "earlier" } }),
+    source: { ...graph(), definition },
+    earlier: earlierJobs ? { run, compiled: { run, definition, plan, inputs: {} } } : {},
+  };
+}
+
+const failedEarlier = reusing({ build: { phase: "Succeeded" }, deploy: { phase: "Failed" } });
+const missing = "WorkflowRun earlier exists neither in the cluster nor in the archive";
+const reused = { name: "earlier", uid: "earlier-uid", attempt: 1 };
+const isPending = (status: WorkflowRunFields) => status.jobs === undefined;
+const awaitsPlan = ({ reuse }: WorkflowRunFields) => reuse !== undefined && !reuse.confirmed;
+
+const reuse: Record<string, RunSituation> = {
+  "the earlier run is missing": situation(reusing(undefined), (status) => [
+    isPending(status) && { ...invalid, reason: "CannotReuse", message: missing },
+    !status.reuse?.confirmed && { type: "REUSE_SEEN", problem: missing, now },
+  ]),
+  "the earlier run has failed": (status) => {
+    if (status.phase !== "Pending" && status.jobs?.build?.phase !== "Waiting" && !status.reuse?.jobs) return undefined;
+    const isPlanned = status.reuse?.jobs !== undefined;
+    const plan = {
+      reuse: {
+        ...reused,
+        jobs: [expect.objectContaining({ decision: "Keep" }), expect.objectContaining({ decision: "Run" })],
+      },
+      jobs: { ...status.jobs, build: { phase: "Succeeded" as const, origin: { name: "earlier", uid: "earlier-uid" } } },
+    };
+    const stored = { ...runWith({ reuse: { name: "earlier" } }), status: status as WorkflowRunStatus };
+    if (!isPlanned && (status.jobs?.deploy?.phase ?? "Waiting") !== "Waiting") return undefined;
+    return situation({ ...failedEarlier, run: stored }, () => [
+      isPending(status) && { ...start, reused: { reuse: reused, authors: ["ann"] } },
+      awaitsPlan(status) && { type: "REUSE_SEEN", ...(!isPlanned && { plan }), now },
+    ])(status);
+  },
+};
+const { START, INVALID, REUSE_SEEN } = workflowRunObservers;
+
 const byAction = "an accepted WorkflowAction";
 testObservers("workflow-run", {
   inputs: [
     ...observerSituations(workflowRunMachine, specObservers, spec),
     ...observerSituations(workflowRunMachine, endingObservers, endings),
     ...observerSituations(workflowRunMachine, workflowRunObservers, progress),
+    ...observerSituations(workflowRunMachine, { START, INVALID, REUSE_SEEN } as typeof workflowRunObservers, reuse),
   ],
   sentBy: {
     JOBS: "the statecharts of the jobs",

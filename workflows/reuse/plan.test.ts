@@ -1,0 +1,352 @@
+import { describe, expect, test } from "vitest";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { ReuseSpec } from "#api/kinds/workflow-reuse.ts";
+import type { JobStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { finish } from "#util/work.ts";
+import type { SourceChanges } from "./compare-job.ts";
+import { compilingRun } from "./compiled-run.ts";
+import { planReuse } from "./plan.ts";
+
+const now = Date.parse("2027-01-02T00:00:00Z");
+const folder: ArtifactRef = {
+  name: "source",
+  driver: "Filesystem",
+  type: "Directory",
+  location: { filesystem: { path: "runs/source_0/artifacts/content" } },
+  sizeBytes: 1,
+  digest: `sha256:${"0".repeat(64)}`,
+};
+const git = { repoURL: "https://git.example.com/team/app", "runs-on": "bash" };
+
+const job = (run: string, more: JobSpec = {}): JobSpec => ({ "runs-on": "bash", steps: [{ run }], ...more });
+const succeeded: JobStatus = { phase: "Succeeded", attempt: 1 };
+const failed: JobStatus = { phase: "Failed", reason: "StepFailed", attempt: 1 };
+const gate = (suspend = {}): JobSpec => ({ "runs-on": "bash", needs: "train", steps: [{ suspend }] });
+
+/** A definition. Its parts are merged into a pipeline in which `report` needs `train`. */
+interface Version extends Partial<WorkflowSpec> {
+  readonly train?: JobSpec;
+  readonly action?: ActionSpec;
+  readonly called?: WorkflowSpec;
+  readonly run?: WorkflowRunSpec;
+  readonly status?: Partial<WorkflowRunStatus>;
+}
+
+interface Case {
+  readonly both?: Version;
+  readonly before?: Version;
+  readonly after?: Version;
+  /** By default, `train` has succeeded and `report` has failed. */
+  readonly results?: Record<string, JobStatus>;
+  readonly files?: string[] | SourceChanges;
+  readonly reuse?: Omit<ReuseSpec, "name">;
+}
+
+function compile(name: string, { train, action, called, run, status, jobs, ...rest }: Version) {
+  const pipeline = { train: train ?? job("python train.py"), report: job("python report.py", { needs: "train" }) };
+  const spec = { source: { artifact: folder }, ...rest, jobs: { ...pipeline, ...jobs } };
+  const templates = { action: () => action, workflow: () => called };
+  const object = { metadata: { name, uid: name }, spec: { workflowRef: { name: "w" }, ...run } };
+  const compiled = finish(compilingRun({ ...object, status: { phase: "Failed", ...status } }, { spec, templates }));
+  return compiled ?? expect.unreachable(`the definition of ${name} is invalid`);
+}
+
+/** Returns each decision as `DECISION: message [changes]`, or the error. */
+function plan({ both, before, after, results, files = [], reuse }: Case): Record<string, string> | string {
+  const jobs = { train: succeeded, report: failed, ...results };
+  const status = { completionTime: "2027-01-01T00:00:00Z", jobs, ...before?.status };
+  const run = { ...both?.run, ...after?.run, reuse: { name: "first", ...reuse } };
+  const result = planReuse(
+    {
+      earlier: compile("first", { ...both, ...before, status }),
+      current: compile("second", { ...both, ...after, run }),
+      source: Array.isArray(files) ? { files } : files,
+    },
+    now,
+  );
+  if (!result.ok) return result.message;
+  return Object.fromEntries(
+    result.jobs.map(({ id, decision, message, changes }) => [
+      id,
+      `${decision}: ${message}${changes ? ` [${changes}]` : ""}`,
+    ]),
+  );
+}
+
+const kept = "Keep: it succeeded in first";
+
+test("only the failed job runs", () => {
+  expect(plan({})).toEqual({ train: kept, report: "Run: it failed in first" });
+});
+
+const reading = (expression: string) => job(`echo "\${{ ${expression} }}"`);
+const usingAction = { "runs-on": "bash", steps: [{ uses: "build" }] };
+const callee = (run: string, more: Partial<WorkflowSpec> = {}) => ({ jobs: { inner: job(run) }, ...more });
+const calling = { train: { uses: "called" }, called: callee("true") };
+const region = (value: string) => ({ region: { default: value } });
+
+describe("a change that --keep overrides", () => {
+  const cases: Record<string, [Case, message: string, subject: string]> = {
+    "a script": [{ after: { train: job("python train.py --fast") } }, "its definition has changed", "its definition"],
+    "an Action": [
+      { both: { train: usingAction, action: { steps: [{ run: "a" }] } }, after: { action: { steps: [{ run: "b" }] } } },
+      "its definition has changed",
+      "its definition",
+    ],
+    "a called Workflow": [
+      { both: calling, after: { called: callee("false") } },
+      "the Workflow that it calls has changed",
+      "the Workflow that it calls",
+    ],
+    "the source of a called Workflow": [
+      {
+        both: { ...calling, called: callee("true", { source: { artifact: folder } }) },
+        after: { called: callee("true", { source: { artifact: { ...folder, digest: `sha256:${"1".repeat(64)}` } } }) },
+      },
+      "the Workflow that it calls has changed",
+      "the Workflow that it calls",
+    ],
+    "the branch of a called Workflow": [
+      { both: { ...calling, called: callee("true", { source: { git } }) } },
+      "the repository of the Workflow that it calls may have changed",
+      "the repository of the Workflow that it calls",
+    ],
+    "the workflow's env": [
+      { after: { env: { MODE: "fast" } } },
+      "the workflow's env, defaults or install has changed",
+      "the workflow's env, defaults or install",
+    ],
+    "the default of an input": [
+      { both: { train: reading("inputs.region") }, before: { inputs: region("a") }, after: { inputs: region("b") } },
+      "input region has changed",
+      "input region",
+    ],
+    "run.uid": [{ both: { train: reading("run.uid") } }, "it reads run.uid, which differs between the runs", "run.uid"],
+    "run.name in a called Workflow": [
+      { both: { ...calling, called: { jobs: { inner: reading("run.name") } } } },
+      "it reads run.name, which differs between the runs",
+      "run.name",
+    ],
+    "the attempt": [
+      {
+        both: { train: reading("job.attempt") },
+        results: { train: { ...succeeded, opened: { runAttempt: 2, attempt: 2 } } },
+      },
+      "it reads run.attempt, which differs between the runs",
+      "run.attempt",
+    ],
+    "the commit": [
+      {
+        both: { train: reading("run.commit"), source: { git } },
+        before: { status: { commit: "a" } },
+        after: { status: { commit: "b" } },
+      },
+      "it reads run.commit, which differs between the runs",
+      "run.commit",
+    ],
+    "a file that the job names": [{ files: ["train.py"] }, "it names train.py, which has changed", "train.py"],
+    "a file that an input names": [
+      { both: { train: reading("inputs.region"), inputs: region("north.csv") }, files: ["data/north.csv"] },
+      "it names data/north.csv, which has changed",
+      "data/north.csv",
+    ],
+    "an unknown file": [{ files: { files: [], unknown: "no idea" } }, "no idea", "the source"],
+    "a helper before a gate with approvers": [
+      { both: { jobs: { approve: gate({ approvers: { users: ["ann"] } }) } }, files: ["helper.py"] },
+      "helper.py has changed, and the approvers of job approve rely on it",
+      "helper.py",
+    ],
+  };
+
+  test.each(Object.entries(cases))("%s", (_, [change, message, subject]) => {
+    expect(plan(change)).toMatchObject({ train: `Run: ${message}` });
+    expect(plan({ ...change, reuse: { keep: ["train"] } })).toMatchObject({
+      train: `${kept}; you chose to keep it [${subject}]`,
+    });
+  });
+});
+
+describe("a change that does not affect a result", () => {
+  const limits = { timeout: "1h", retry: { attempts: 2 } };
+  const upload = (createdAt: string) => ({ inputs: { data: { ...folder, createdAt } } });
+  const readsData = { "runs-on": "bash", steps: [{ run: "ls", artifacts: [{ from: "inputs.data", path: "data" }] }] };
+  const cases: Record<string, Case> = {
+    limits: {
+      after: {
+        timeout: "2h",
+        train: {
+          ...job(""),
+          ...limits,
+          name: "Train",
+          steps: [{ run: "python train.py", ...limits }],
+          resources: { requests: { cpu: 1 } },
+        },
+      },
+    },
+    "a schedule": { after: { on: { schedule: [{ cron: "0 0 * * *" }] } } },
+    "an input that the job does not read": { before: { inputs: region("a") }, after: { inputs: region("b") } },
+    "an upload with the same content": {
+      both: { inputs: { data: { type: "artifact" } }, train: readsData },
+      before: { run: upload("2027-01-01T00:00:00Z") },
+      after: { run: upload("2027-01-02T00:00:00Z") },
+    },
+    "the files of a job without a source": {
+      both: { train: job("python train.py", { source: "none" }) },
+      files: ["train.py"],
+    },
+    "another Git ref with the same files": {
+      before: { source: { git } },
+      after: { source: { git: { ...git, commitSHA: "fix" } } },
+    },
+    "a called Workflow with the same commit": {
+      both: { ...calling, source: { git }, called: callee("true", { source: { git } }), status: { commit: "a" } },
+      before: { status: { commit: "a" } },
+    },
+  };
+
+  test.each(Object.entries(cases))("%s", (_, change) => {
+    expect(plan(change)).toMatchObject({ train: kept });
+  });
+});
+
+describe("a cause that --keep cannot override", () => {
+  const teardown = job("down", { needs: ["train", "report"], if: "always()", undoes: ["train"] });
+  const downloads = { ...job("", { needs: "train" }), steps: [{ uses: "actions/download-artifact@v4" }] };
+  const cases: Record<string, [Case, message: string]> = {
+    "a failure": [{ results: { train: failed } }, "it failed in first"],
+    "a Stop": [{ results: { train: { phase: "Skipped", reason: "Stopped" } } }, "it did not finish in first"],
+    "--job": [{ results: { train: { phase: "Skipped", reason: "LeftOut" } } }, "first left it out"],
+    "a gate": [
+      { both: { train: { "runs-on": "bash", steps: [{ suspend: {} }] } } },
+      "it has a gate, and an approval is never reused",
+    ],
+    "an expired artifact": [
+      { results: { train: { ...succeeded, artifacts: { model: { ...folder, retentionSeconds: 86_400 } } } } },
+      'its artifact "model" has expired',
+    ],
+    "a new matrix": [
+      { after: { train: job("python train.py", { strategy: { matrix: { n: [1] } } }) } },
+      "it has become a different kind of job",
+    ],
+    "a dependency that runs": [
+      { both: { train: job("python train.py", { needs: "load" }), jobs: { load: job("load") } } },
+      "it needs job load, which runs",
+    ],
+    "a cleanup job": [{ both: { jobs: { teardown } }, results: { teardown: succeeded } }, "job teardown has undone it"],
+    "a cleanup job that was removed": [
+      { before: { jobs: { teardown } }, results: { teardown: succeeded } },
+      "job teardown has undone it",
+    ],
+    "a download from a called Workflow": [
+      { both: { ...calling, jobs: { report: downloads } } },
+      "job report can download the artifacts of the Workflow that it calls",
+    ],
+    "a cleanup job of an earlier attempt of the new run": [
+      { after: { status: { jobs: { report: { phase: "Waiting", attempts: [{ number: 1, phase: "Succeeded" }] } } } } },
+      "this run has already begun it, or a job after it",
+    ],
+  };
+
+  test.each(Object.entries(cases))("%s", (_, [change, message]) => {
+    expect(plan(change)).toMatchObject({ train: `Run: ${message}` });
+    expect(plan({ ...change, reuse: { keep: ["train"] } })).toContain(`cannot keep job train, because ${message}`);
+  });
+});
+
+test("a renamed job runs, and so do its dependents", () => {
+  const before = { jobs: { load: job("load"), plot: job("plot", { needs: "load" }) } };
+  const after = { jobs: { fetch: job("load"), plot: job("plot", { needs: "fetch" }) } };
+  expect(plan({ before, after, results: { load: succeeded, plot: succeeded } })).toMatchObject({
+    train: kept,
+    fetch: "Run: first has no job with this ID",
+    plot: "Run: its definition has changed",
+  });
+});
+
+test("other changed files keep a job with a warning, which later runs inherit", () => {
+  expect(plan({ files: ["helper.py", "report.py"] })).toMatchObject({ train: `${kept} [helper.py,report.py]` });
+
+  const origin = { name: "oldest", uid: "oldest" };
+  const decision = { id: "train", decision: "Keep" as const, message: "", changes: ["helper.py"] };
+  const before = { status: { reuse: { ...origin, attempt: 1, jobs: [decision] } } };
+  const files = ["report.py"];
+  expect(plan({ before, files, results: { train: { ...succeeded, origin } } })).toMatchObject({
+    train: "Keep: it succeeded in oldest [report.py,helper.py]",
+  });
+  // A Retry of the earlier run has run the job again.
+  expect(plan({ before, files })).toMatchObject({ train: `${kept} [report.py]` });
+});
+
+test("a long list of changes ends with a note that it is incomplete", () => {
+  expect(plan({ files: [..."abcdefghi"] })).toMatchObject({ train: `${kept} [a,b,c,d,e,f,g,other files]` });
+});
+
+test("a matrix runs only its failed and new instances", () => {
+  const matrix = (...n: number[]) => ({ train: job("python train.py", { strategy: { matrix: { n } } }) });
+  const results = (second: JobStatus) => ({
+    train: { ...second, instances: 2 },
+    "train.0": { ...succeeded, matrix: { n: 1 } },
+    "train.1": { ...second, matrix: { n: 2 } },
+  });
+  const both = matrix(1, 2);
+
+  expect(plan({ both, results: results(succeeded) })).toMatchObject({ train: kept });
+  expect(plan({ both, results: results(failed), files: ["helper.py"] })).toMatchObject({
+    train: "Run: 1 of its 2 instances must run, and 1 can be kept [helper.py]",
+  });
+  expect(plan({ both, after: matrix(3, 2, 1), results: results(succeeded) })).toMatchObject({
+    train: "Run: 1 of its 3 instances must run, and 2 can be kept",
+  });
+});
+
+test("skipped jobs and tolerated failures are kept, and a cleanup job runs", () => {
+  const jobs = {
+    optional: job("true", { if: "false" }),
+    lint: job("lint", { "continue-on-error": true }),
+    manual: job("deploy"),
+    notify: job("notify", { needs: ["train", "report"], if: "always()" }),
+  };
+  const results: Record<string, JobStatus> = {
+    optional: { phase: "Skipped", reason: "ConditionNotMet" },
+    lint: { ...failed, continued: true },
+    manual: { phase: "Skipped", reason: "SkippedByUser", continued: true },
+    notify: succeeded,
+  };
+  expect(plan({ both: { jobs }, results })).toMatchObject({
+    optional: "Keep: it was skipped in first",
+    lint: "Keep: it failed in first, with continue-on-error",
+    manual: "Keep: a user skipped it in first",
+    notify: "Run: it needs job report, which runs",
+    train: `${kept}; job notify may have undone its work (set undoes on that job to repeat such work)`,
+  });
+});
+
+test("a selected job runs on the earlier results, and the other jobs are adopted or left out", () => {
+  const both = { jobs: { plot: job("plot", { needs: "train" }), lint: job("lint") } };
+  const results = { plot: succeeded, lint: succeeded };
+  expect(plan({ both, results, after: { run: { onlyJobs: ["plot"] } } })).toEqual({
+    train: kept,
+    lint: kept,
+    plot: "Run: you selected it",
+    report: "LeaveOut: it is not selected, and has no valid result",
+  });
+});
+
+test("a selection must include the job that undoes a running job", () => {
+  const teardown = job("down", { needs: ["train", "report"], if: "always()", undoes: ["train"] });
+  const selection = { both: { jobs: { teardown } }, results: { teardown: succeeded } };
+  expect(plan({ ...selection, after: { run: { onlyJobs: ["report"] } } })).toBe(
+    "job train would run without job teardown, which undoes it; select that job too",
+  );
+});
+
+test("a plan that runs nothing is rejected, unless the user names a job", () => {
+  const finished = { results: { report: succeeded }, files: ["helper.py"] };
+  expect(plan(finished)).toContain("every job of first would be kept, despite changes to helper.py");
+  expect(plan({ ...finished, reuse: { rerun: ["train"] } })).toEqual({
+    train: "Run: you selected it",
+    report: "Run: it needs job train, which runs",
+  });
+});
