@@ -79,6 +79,8 @@ export const annotations = {
   untrustedInputs: "workflows.kruntimes.io/untrusted-inputs",
   /** On such a WorkflowRun, the comma-separated positions of the sender's multiline text, each as `INPUT:START:END`. */
   senderText: "workflows.kruntimes.io/sender-text",
+  /** On a WorkflowRun, a JSON list of the paths that were passed to `krt workflow run -f`. Only hints use it. */
+  submittedFiles: "workflows.kruntimes.io/submitted-files",
   /** On a WorkflowRun, a JSON list of the latest commands of `krt workflow exec`. */
   execs: "workflows.kruntimes.io/execs",
   /** On a Run that `krt workflow exec` created, the job or matrix instance whose workspace it uses. */

@@ -11,6 +11,8 @@ import type { ClusterFlags } from "./options.ts";
 export interface ClusterContext extends ClientContext, Pick<Connection, "credentials" | "gateway"> {
   readonly server: string;
   readonly env: Environment;
+  /** The flags that selected the cluster, for the commands in hints. */
+  readonly flags?: ClusterFlags;
   /** The files and folders that the command has submitted, for hints about the files beside them. */
   readonly manifestPaths?: readonly string[];
 }
@@ -36,6 +38,7 @@ export async function inCluster<T>(
     clock: env.clock,
     random: env.random,
     env,
+    flags,
   };
   try {
     env.interrupted.throwIfAborted();

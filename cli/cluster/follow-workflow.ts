@@ -17,6 +17,7 @@ import { LiveDisplay } from "../progress/live.ts";
 import { recordText } from "../progress/log-line.ts";
 import { PlainDisplay } from "../progress/plain.ts";
 import { blockingWaits } from "../progress/waits.ts";
+import { planLines } from "../reuse/plan-lines.ts";
 import { differenceLines } from "../summary/differences.ts";
 import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
@@ -58,7 +59,13 @@ export async function followWorkflowRun(
   const abortController = new AbortController();
   const { signal } = abortController;
   const announceGates = gateAnnouncer((text) => signal.aborted || display.note(text), cluster);
+  // A Retry does not follow the plan of the first attempt.
+  let hasShownPlan = earlier !== undefined;
   const onChange = ({ run, used }: RunTree) => {
+    if (!hasShownPlan && run.status?.reuse?.jobs !== undefined) {
+      hasShownPlan = true;
+      for (const line of planLines(run, cluster)) display.note(line);
+    }
     // The tree already shows what the run is waiting for.
     display.update({ workflowRuns: [run], used, runs: [], waits: out.isTerminal ? [] : blockingWaits(run) });
     announceGates({ run, used });

@@ -28,30 +28,43 @@ export async function resolveRunName(text: string, cluster: ClusterContext): Pro
  * Finds the top-level run that was created last, and reports its name on standard error.
  * @throws CliError if there is none
  */
-export async function findLatestRun(
-  alias: string,
-  cluster: ClusterContext,
-): Promise<{ readonly run: WorkflowRun; readonly isInCluster: boolean }> {
-  const { client, namespace, env } = cluster;
+export async function findLatestRun(alias: string, cluster: ClusterContext): Promise<ListedRun> {
+  const { namespace, env } = cluster;
   const workflow = alias.slice(0, alias.indexOf("@")) || undefined;
-  const summaries = createSummaryClient(client.transport).of(workflowRuns);
-  const live = (await listAll(summaries, { namespace })).items
-    .filter(isTopLevel)
-    .filter(({ spec }) => workflow === undefined || spec.workflowRef?.name === workflow);
-  // The cluster is read first, so that a run which moves to the archive meanwhile is in at least one list.
-  const archived = await newestArchived(workflow, cluster);
-  const isLive = ({ metadata }: WorkflowRun) => live.some((other) => other.metadata.uid === metadata.uid);
-  const run = [...archived.filter((each) => !isLive(each)), ...live].sort(byCreation).at(-1);
-  if (run === undefined) {
+  const latest = (await listRecentRuns(workflow, cluster)).at(-1);
+  if (latest === undefined) {
     const runs = workflow === undefined ? "WorkflowRuns" : `top-level runs of Workflow "${workflow}"`;
     throw new CliError(`found no ${runs} in namespace ${namespace}`, {
       advice: `To list the runs and their Workflows, run \`${env.invokedAs} workflow list -n ${namespace}\`.`,
       exitCode: exitCodes.rejected,
     });
   }
+  const { run } = latest;
   // A user who expects a run of the deployed Workflow must notice that the results come from someone's draft.
   env.err.write(`krt: ${alias} is WorkflowRun ${run.metadata.name}${isTrial(run) ? ", which is a trial" : ""}\n`);
-  return { run, isInCluster: isLive(run) };
+  return latest;
+}
+
+/** A run without the details of its jobs. */
+interface ListedRun {
+  readonly run: WorkflowRun;
+  readonly isInCluster: boolean;
+}
+
+/** Lists the top-level runs in the cluster and the newest archived runs, oldest first. */
+export async function listRecentRuns(workflow: string | undefined, cluster: ClusterContext): Promise<ListedRun[]> {
+  const { client, namespace } = cluster;
+  const summaries = createSummaryClient(client.transport).of(workflowRuns);
+  const live = (await listAll(summaries, { namespace })).items
+    .filter(isTopLevel)
+    .filter(({ spec }) => workflow === undefined || spec.workflowRef?.name === workflow);
+  // The cluster is read first, so that a run which moves to the archive meanwhile is in at least one list.
+  const archived = await newestArchived(workflow, cluster);
+
+  const liveUids = new Set(live.map(({ metadata }) => metadata.uid));
+  const isLive = ({ metadata }: WorkflowRun) => liveUids.has(metadata.uid);
+  const runs = [...archived.filter((each) => !isLive(each)), ...live].sort(byCreation);
+  return runs.map((run) => ({ run, isInCluster: isLive(run) }));
 }
 
 const isTopLevel = ({ metadata }: WorkflowRun): boolean =>

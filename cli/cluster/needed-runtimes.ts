@@ -1,7 +1,7 @@
 import { runtimes } from "#api/resources.ts";
 import { sourceJobId } from "#api/sources/git.ts";
+import { selectJobs } from "#sdk/definitions/needed-jobs.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
-import { propertiesOf } from "#util/json.ts";
 import { writtenRuntime } from "#workflows/compile/runtime-name.ts";
 import { listed } from "#workflows/compile/written-values.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
@@ -46,11 +46,15 @@ export async function neededRuntimes(
   return needs;
 }
 
-/** Returns the jobs of a Workflow that may not have been validated, with the job that fetches its Git source. */
-export function jobsWithSource(spec: unknown): unknown {
-  const jobs = member(spec, "jobs");
+/**
+ * Returns the jobs of a Workflow that may not have been validated, with the job that fetches its Git source.
+ *
+ * @param onlyJobs leaves out the jobs that these jobs do not need
+ */
+export function jobsWithSource(spec: unknown, onlyJobs?: readonly string[]): unknown {
+  const jobs = selectJobs(member(spec, "jobs"), onlyJobs);
   const runtime = member(spec, "source", "git", "runs-on");
-  return runtime === undefined ? jobs : { [sourceJobId]: { "runs-on": runtime }, ...propertiesOf(jobs) };
+  return runtime === undefined ? jobs : { [sourceJobId]: { "runs-on": runtime }, ...jobs };
 }
 
 /** A conditional job may be skipped, and so may the jobs that depend on it. */

@@ -1,6 +1,7 @@
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { carriesDefinitions, submittedFilesAnnotation } from "#api/workflows/reuse-command.ts";
 import { shellArgument } from "#util/shell-quote.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { followWorkflowRun } from "../cluster/follow-workflow.ts";
@@ -8,14 +9,21 @@ import { jobsWithSource, neededRuntimes, requireRuntimes } from "../cluster/need
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { firstGithubFlag, type GithubFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
+import {
+  firstGithubFlag,
+  type GithubFlags,
+  nativeFlags,
+  parallelismOption,
+  withGithubOptions,
+} from "../github/flags.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { Plan } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
+import { checkReuseFlags, type ReuseFlags, withReuseOptions } from "../reuse/flags.ts";
 import { type AddCommand, collectValues, type LabelFlags, labelOption, pairs, withExamples } from "./command.ts";
 
-interface Flags extends ClusterFlags, GithubFlags, LabelFlags {
+interface Flags extends ClusterFlags, GithubFlags, LabelFlags, ReuseFlags {
   readonly parallelism?: number;
   readonly filename?: readonly string[];
   readonly set?: Readonly<Record<string, string>>;
@@ -26,15 +34,15 @@ interface Flags extends ClusterFlags, GithubFlags, LabelFlags {
   readonly follow?: true;
 }
 
-/** `krt workflow run NAME | -f FILE` */
+/** `krt workflow run [NAME | -f FILE] [--reuse RUN]` */
 export const addWorkflowRun: AddCommand = (parent, env, end) => {
   const command = parent
     .command("run")
     .summary("run a Workflow")
     .description(
-      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files. It also stores the Workflows, unless the run is a trial. Files run as a trial if they have a source, or differ from a Workflow that was deployed or applied.",
+      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files. It also stores the Workflows, unless the run is a trial. Files run as a trial if they have a source, or differ from a Workflow that was deployed or applied. A run with --job is also a trial. With --reuse, the new run uses the current code, takes over the inputs and the scheduled time of an earlier run, and keeps the results that are still valid.",
     )
-    .argument("[NAME]", "name of a Workflow")
+    .argument("[NAME]", "name of a Workflow (default with --reuse: the Workflow of the earlier run)")
     .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collectValues)
     .option("--trial", "run without storing any Workflow, and without affecting its last result")
     .option("--set <name=value>", "set an input of the Workflow (repeatable)", pairs)
@@ -48,9 +56,10 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
       "show progress and step output, and exit with the result of the run; interrupting krt stops the run",
     )
     .action(async (name: string | undefined, flags: Flags) => {
+      checkReuseFlags(flags, env.invokedAs);
       end(await inCluster(flags, env, (cluster) => run(name, flags, cluster)));
     });
-  withExamples(withGithubOptions(withClusterOptions(command)), env, "workflow run", [
+  withExamples(withGithubOptions(withReuseOptions(withClusterOptions(command)), nativeFlags), env, "workflow run", [
     [
       "Run a stored Workflow with an input, and follow it until it finishes",
       "workflow run release --set version=1.2 --follow",
@@ -58,106 +67,147 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     ["Pass a local folder as an artifact input", "workflow run report --upload data=./data"],
     ["Run the workflow in a file", "workflow run -f ci.yaml --follow"],
     ["Try a file without storing its Workflow", "workflow run -f draft.yaml --trial --follow"],
+    ["Run one job and the jobs that it needs", "workflow run -f draft.yaml --job test --follow"],
+    ["Continue a draft after you have fixed it", "workflow run -f draft.yaml --reuse sales@latest --follow"],
+    ["Continue a failed run after you have deployed a fix", "workflow run --reuse sales-x7k2p"],
+    ["Preview which jobs would be kept", "workflow run --reuse sales-x7k2p --rerun load --dry-run"],
   ]);
 };
 
 async function run(name: string | undefined, flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
   const { filename: paths } = flags;
-  if ((name === undefined) === (paths === undefined)) {
+  if (name === undefined ? paths === undefined && flags.reuse === undefined : paths !== undefined) {
     const message = name === undefined ? "no Workflow specified" : "a Workflow name cannot be combined with --filename";
     throw new CliError(message, { advice: "Specify either the name of a Workflow or files with --filename." });
   }
-  if (name !== undefined && flags.workflow !== undefined) {
+  if (paths === undefined && flags.workflow !== undefined) {
     throw new CliError("--workflow applies only with --filename", {
-      advice: "Remove --workflow, because you already specified a Workflow by name.",
+      advice: "Remove --workflow, and specify the Workflow by name.",
     });
   }
-  const githubFlag = firstGithubFlag(flags);
-  if (name !== undefined && githubFlag !== undefined) {
+  const githubFlag = firstGithubFlag(flags, nativeFlags);
+  if (paths === undefined && githubFlag !== undefined) {
     throw new CliError(`${githubFlag} applies only with --filename`, {
       advice: "Specify the GitHub workflow file with --filename, or set an input of the stored Workflow with --set.",
     });
   }
-  if (name !== undefined) return follow([await start(name, flags, cluster)], flags, cluster);
-  const manifestPaths = paths ?? [];
-  return follow(await startFiles(manifestPaths, flags, cluster), flags, { ...cluster, manifestPaths });
+  if (paths === undefined) return follow(await start(name, flags, cluster), flags, cluster);
+  return follow(await startFiles(paths, flags, cluster), flags, { ...cluster, manifestPaths: paths });
 }
 
-async function start(
-  workflow: string,
-  { set, upload, name, parallelism, label, trial }: Flags,
-  cluster: ClusterContext,
-): Promise<string> {
+const reuseModule = () => import("../reuse/earlier-run.ts");
+
+/** Starts a stored Workflow. Returns no run after a dry run. */
+async function start(given: string | undefined, flags: Flags, cluster: ClusterContext): Promise<WorkflowRun[]> {
+  const { set, upload, name, parallelism, label, job, reuse } = flags;
   const { client, namespace } = cluster;
+  const isTrial = flags.trial === true || job !== undefined;
+  const earlier =
+    reuse === undefined
+      ? undefined
+      : await (await reuseModule()).findEarlierRun(reuse, { workflow: given, isTrial }, cluster);
+  const workflow = given ?? storedWorkflowOf(earlier, isTrial);
+
   // Check first, because a WorkflowRun for a missing Workflow would only fail.
   const found = await client.of(workflows).get({ name: workflow, namespace });
-  const needs = await neededRuntimes(jobsWithSource(found.spec), (used) => jobsOf(used, cluster));
-  await requireRuntimes(needs, new Set(), cluster);
-  const { typedInputs } = await import("../inputs/set-inputs.ts");
-  const uploads = upload && (await (await import("../inputs/uploads.ts")).readUploads(upload, cluster.env));
-  const values = typedInputs(found, set ?? {}, {}, uploads?.names);
-  const inputs = { ...values, ...(await uploads?.send({ workflowRef: { name: workflow } }, cluster)) };
+  const requested: WorkflowRunSpec = {
+    workflowRef: { name: workflow },
+    ...(isTrial && { trial: {} }),
+    ...(job && { onlyJobs: [...new Set(job)] }),
+    ...(parallelism && { parallelism }),
+  };
+  const spec = earlier ? (await reuseModule()).withReuse(requested, earlier, found.spec, flags) : requested;
   const metadata = {
     namespace,
     ...(name === undefined ? { generateName: `${workflow}-` } : { name }),
     ...(label && { labels: label }),
-  };
-  const created = await client.of(workflowRuns).create(
-    {
-      metadata: metadata as WorkflowRun["metadata"],
-      spec: {
-        workflowRef: { name: workflow },
-        ...((set ?? upload) && { inputs }),
-        ...(trial && { trial: {} }),
-        ...(parallelism && { parallelism }),
-      },
-    },
-    { fieldValidation: "Strict" },
-  );
-  return created.metadata.name;
+  } as WorkflowRun["metadata"];
+
+  const { typedInputs } = await import("../inputs/set-inputs.ts");
+  const uploads = upload && (await (await import("../inputs/uploads.ts")).readUploads(upload, cluster.env));
+  const values = typedInputs(found, set ?? {}, spec.inputs, uploads?.names);
+  await checkRun({ metadata, spec: { ...spec, inputs: { ...values, ...uploads?.preview() } } }, cluster);
+  const needs = await neededRuntimes(jobsWithSource(found.spec, job), (used) => jobsOf(used, cluster));
+  await requireRuntimes(needs, new Set(), cluster);
+
+  const inputs = { ...values, ...(await uploads?.send({ workflowRef: { name: workflow } }, cluster)) };
+  const run = { metadata, spec: { ...spec, ...((set ?? upload) && { inputs }) } };
+  if (earlier && flags.dryRun) return dryRun([run], earlier, cluster);
+  return [await client.of(workflowRuns).create(run, { fieldValidation: "Strict" })];
+}
+
+/** Returns the Workflow that `--reuse` starts if the command names neither a Workflow nor files. */
+function storedWorkflowOf(earlier: WorkflowRun | undefined, isTrial: boolean): string {
+  const name = earlier?.spec.workflowRef?.name;
+  // The deployed Workflow would silently replace a draft.
+  if (earlier !== undefined && name !== undefined && (isTrial || !carriesDefinitions(earlier))) return name;
+  throw new CliError(`WorkflowRun ${earlier?.metadata.name} was started from files, not from a stored Workflow`, {
+    advice: "Pass the files with -f.",
+    exitCode: exitCodes.rejected,
+  });
+}
+
+async function checkRun(run: WorkflowRun, cluster: ClusterContext): Promise<void> {
+  if (run.spec.onlyJobs === undefined && run.spec.reuse === undefined) return;
+  await (await import("../reuse/check-selection.ts")).checkSelection(run, cluster);
+}
+
+async function dryRun(runs: readonly WorkflowRun[], earlier: WorkflowRun, cluster: ClusterContext): Promise<[]> {
+  const { showDryRun } = await import("../reuse/show-plan.ts");
+  for (const run of runs) await showDryRun(run, earlier, cluster);
+  return [];
 }
 
 /** Returns the jobs of a Workflow, or undefined if it cannot be read. */
-async function jobsOf(workflow: string, { client, namespace }: ClusterContext): Promise<unknown> {
+async function jobsOf(
+  workflow: string,
+  { client, namespace }: ClusterContext,
+  onlyJobs?: readonly string[],
+): Promise<unknown> {
   const found = await client
     .of(workflows)
     .get({ name: workflow, namespace })
     .catch(() => undefined);
-  return jobsWithSource(found?.spec);
+  return jobsWithSource(found?.spec, onlyJobs);
 }
 
-async function startFiles(paths: readonly string[], flags: Flags, cluster: ClusterContext): Promise<string[]> {
+async function startFiles(paths: readonly string[], flags: Flags, cluster: ClusterContext): Promise<WorkflowRun[]> {
   const { client, namespace, env } = cluster;
-  const [{ withInputs }, { orderedPlan, withParallelism }, { readManifests }, { submit }, { readGithubOptions }] =
-    await Promise.all([
-      import("../inputs/set-inputs.ts"),
-      import("../manifests/plan.ts"),
-      import("../manifests/read.ts"),
-      import("../manifests/submit.ts"),
-      import("../github/options.ts"),
-    ]);
+  const [
+    { withInputs },
+    { orderedPlan, withParallelism },
+    { readManifests },
+    { previewRuns, runsAsTrial, submit },
+    { readGithubOptions },
+  ] = await Promise.all([
+    import("../inputs/set-inputs.ts"),
+    import("../manifests/plan.ts"),
+    import("../manifests/read.ts"),
+    import("../manifests/submit.ts"),
+    import("../github/options.ts"),
+  ]);
   const { githubFiles } = await import("../github/recognize.ts");
   const manifests = await readManifests(paths, flags.namespace, env.files, namespace, {
-    dialect: githubFiles({ kind: "cluster" }, await readGithubOptions(flags, env)),
+    dialect: githubFiles({ kind: "cluster" }, await readGithubOptions(flags, env, nativeFlags)),
     warn: (line) => env.err.write(`${line}\n`),
   });
   const uploads = flags.upload && (await (await import("../inputs/uploads.ts")).readUploads(flags.upload, env));
-  const plan = withParallelism(
-    withInputs(orderedPlan(manifests, flags.workflow), flags.set ?? {}, uploads),
-    flags.parallelism,
-  );
+  const { withOnlyJobs } = await import("../manifests/only-jobs.ts");
+  const selected = withOnlyJobs(orderedPlan(manifests, flags.workflow), flags.job);
+  rejectRuns(selected, env.invokedAs);
+
+  const target = { client, trial: flags.trial, deployCommand: deployCommand(paths, flags, env.invokedAs) };
+  const { reuse } = flags;
+  const reusing =
+    reuse === undefined
+      ? undefined
+      : await (await import("../reuse/from-files.ts")).reusingPlan(
+          selected,
+          { ...flags, reuse, isTrial: await runsAsTrial(selected, target) },
+          cluster,
+        );
+  const plan = withParallelism(withInputs(reusing?.plan ?? selected, flags.set ?? {}, uploads), flags.parallelism);
   if (flags.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, flags.matrix);
-  const runs = plan.executions.flatMap(({ kind, manifest }) => (kind === "Run" ? [manifest] : []));
-  if (runs.length > 0) {
-    throw new ManifestError(
-      runs.map(({ file, at }) => ({
-        file,
-        ...at("kind"),
-        message: "this command runs only workflows, not Runs",
-        advice: `Use \`${env.invokedAs} run\` or \`kubectl create\` instead.`,
-      })),
-    );
-  }
   for (const { object, manifest } of plan.executions) {
     await requireRuntimesOf(object, ` of ${nameOf(manifest)}`, manifests, cluster);
   }
@@ -165,14 +215,30 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
   const hasGithub = manifests.some(({ defaultContext }) => defaultContext !== undefined);
   const send = hasGithub ? (await import("../github/submit.ts")).submitGithub : submit;
   const { readSources } = await import("../manifests/sources.ts");
-  const created = await send(withName(withLabels(plan, flags), flags), {
-    client,
+  const options = {
+    ...target,
     sources: await readSources(plan.definitions, env),
-    note: (text) => env.err.write(`${text}\n`),
-    trial: flags.trial,
-    deployCommand: deployCommand(paths, flags, env.invokedAs),
-  }).catch(rethrowWithInputAdvice);
-  return created.map(({ metadata }) => metadata.name);
+    note: (text: string) => env.err.write(`${text}\n`),
+    checkRun: (run: WorkflowRun) => checkRun(run, cluster),
+  };
+
+  const named = withName(withMetadata(plan, flags, hasGithub ? {} : submittedFilesAnnotation(paths)), flags);
+  if (reusing && flags.dryRun)
+    return dryRun(await previewRuns(named, options).catch(rethrowWithInputAdvice), reusing.earlier, cluster);
+  return send(named, options).catch(rethrowWithInputAdvice);
+}
+
+function rejectRuns({ executions }: Plan, krt: string): void {
+  const runs = executions.flatMap(({ kind, manifest }) => (kind === "Run" ? [manifest] : []));
+  if (runs.length === 0) return;
+  throw new ManifestError(
+    runs.map(({ file, at }) => ({
+      file,
+      ...at("kind"),
+      message: "this command runs only workflows, not Runs",
+      advice: `Use \`${krt} run\` or \`kubectl create\` instead.`,
+    })),
+  );
 }
 
 /** Returns the command that deploys the same files to the same cluster and namespace. */
@@ -197,12 +263,16 @@ function withName(plan: Plan, { name }: Flags): Plan {
   return { ...plan, executions: [{ ...execution, object }] };
 }
 
-function withLabels(plan: Plan, { label }: Flags): Plan {
+function withMetadata(plan: Plan, { label }: Flags, added: Readonly<Record<string, string>>): Plan {
   const executions = plan.executions.map((execution) => {
-    if (label === undefined || execution.kind === "Run") return execution;
-    const { metadata } = execution.object;
-    const labels = { ...metadata.labels, ...label };
-    return { ...execution, object: { ...execution.object, metadata: { ...metadata, labels } } };
+    if (execution.kind === "Run") return execution;
+    const { labels, annotations } = execution.object.metadata;
+    const metadata = {
+      ...execution.object.metadata,
+      ...(label && { labels: { ...labels, ...label } }),
+      ...(Object.keys(added).length > 0 && { annotations: { ...annotations, ...added } }),
+    };
+    return { ...execution, object: { ...execution.object, metadata } };
   });
   return { ...plan, executions };
 }
@@ -218,12 +288,17 @@ async function requireRuntimesOf(
   const inNamespace = { ...cluster, namespace };
   const namespaceManifests = manifests.filter((manifest) => manifest.object.metadata.namespace === namespace);
   const inFiles = ({ kind }: { kind: string }) => namespaceManifests.filter(({ resource }) => resource.kind === kind);
-  const find = async (name: string): Promise<unknown> => {
+  const find = async (name: string, onlyJobs?: readonly string[]): Promise<unknown> => {
     const localWorkflow = inFiles(workflows).find((manifest) => manifest.object.metadata.name === name);
-    return localWorkflow === undefined ? jobsOf(name, inNamespace) : jobsWithSource(localWorkflow.object.spec);
+    return localWorkflow === undefined
+      ? jobsOf(name, inNamespace, onlyJobs)
+      : jobsWithSource(localWorkflow.object.spec, onlyJobs);
   };
   const name = member(object, "spec", "workflowRef", "name");
-  const allJobs = typeof name === "string" ? await find(name) : member(object, "spec", "jobs");
+  const written = member(object, "spec", "onlyJobs");
+  const onlyJobs = Array.isArray(written) ? written : undefined;
+  const allJobs =
+    typeof name === "string" ? await find(name, onlyJobs) : jobsWithSource(member(object, "spec"), onlyJobs);
   const workflow = inFiles(workflows).find((manifest) => manifest.object.metadata.name === name);
   const selected = member(workflow?.object, "spec", "github", "onlyJobs");
   const jobs = Array.isArray(selected)
@@ -236,11 +311,13 @@ async function requireRuntimesOf(
 }
 
 /** Follows the runs one at a time. A run that has already finished is shown immediately. */
-async function follow(names: readonly string[], flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
+async function follow(runs: readonly WorkflowRun[], flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
   let code: ExitCode = exitCodes.succeeded;
-  for (const name of names) {
+  for (const run of runs) {
+    const { name } = run.metadata;
     if (!flags.follow) cluster.env.out.write(`${name}\n`);
     else if (code !== exitCodes.interrupted) code = (await followWorkflowRun(name, true, true, cluster)) || code;
+    if (!flags.follow && run.spec.reuse) await (await import("../reuse/show-plan.ts")).showPlan(run, cluster);
   }
   return code;
 }

@@ -108,6 +108,7 @@ const flagKinds: Readonly<Record<string, WordKind>> = {
   "--kubeconfig": "file",
   "--runtime": kinds.runtimes,
   "--workflow": kinds.workflows,
+  "--reuse": workflowRun,
   "--output": "format",
   "--file": "file",
   "--filename": "file",

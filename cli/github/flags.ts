@@ -41,17 +41,23 @@ const options: Record<keyof GithubFlags, readonly [flags: string, description: s
   ],
 };
 
-export function withGithubOptions(command: Command): Command {
-  for (const [flags, description, parse] of Object.values(options)) {
-    const option = new Option(flags, description).helpGroup("Options for GitHub workflows:");
+/** @param general the flags that this command also applies to other workflows */
+export function withGithubOptions(command: Command, general: readonly string[] = []): Command {
+  for (const [name, [flags, description, parse]] of Object.entries(options)) {
+    const option = new Option(flags, description);
+    if (!general.includes(name)) option.helpGroup("Options for GitHub workflows:");
     command.addOption(parse === undefined ? option : option.argParser((text, before) => parse(text, before as never)));
   }
   return command;
 }
 
-/** Returns the first of these flags that the user has set, such as `--event-file`. */
-export function firstGithubFlag(flags: GithubFlags): string | undefined {
-  const [, [syntax = ""] = []] = Object.entries(options).find(([name]) => Object.hasOwn(flags, name)) ?? [];
+/** The flags that the commands which start a run also apply to native workflows. */
+export const nativeFlags: readonly (keyof GithubFlags)[] = ["job"];
+
+/** Returns the first flag that the user has set and that requires a GitHub workflow, such as `--event-file`. */
+export function firstGithubFlag(flags: GithubFlags, general: readonly string[] = []): string | undefined {
+  const isSet = (name: string) => Object.hasOwn(flags, name) && !general.includes(name);
+  const [, [syntax = ""] = []] = Object.entries(options).find(([name]) => isSet(name)) ?? [];
   return /--\S+/.exec(syntax)?.[0];
 }
 

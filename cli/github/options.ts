@@ -27,8 +27,15 @@ type Sources = Pick<Environment, "files" | "variables">;
 /** Every step receives the payload and the variables, so they must stay well below the size limit of a Run. */
 const limits = { payloadBytes: 64 * 1024, variables: 128, valueLength: 32_768 } as const;
 
-/** @throws CliError */
-export async function readGithubOptions(flags: GithubFlags, sources: Sources): Promise<GithubOptions> {
+/**
+ * @param general the flags that the command also applies to other workflows
+ * @throws CliError
+ */
+export async function readGithubOptions(
+  flags: GithubFlags,
+  sources: Sources,
+  general?: readonly string[],
+): Promise<GithubOptions> {
   const { job: jobs, event, eventFile, matrix, platform } = flags;
   if (event !== undefined && !/^[a-z_]+$/.test(event)) {
     throw new CliError(`--event: "${event}" is not the name of an event`, {
@@ -39,7 +46,7 @@ export async function readGithubOptions(flags: GithubFlags, sources: Sources): P
   if (flags.allowToolSubstitution) env.set("RUNNER_ALLOW_TOOL_SUBSTITUTION", "true");
   const vars = await readVariables("--var", flags.var, flags.varFile, sources);
   return {
-    flag: firstGithubFlag(flags),
+    flag: firstGithubFlag(flags, general),
     jobs,
     isolated: flags.isolated,
     event,

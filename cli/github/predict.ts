@@ -15,6 +15,7 @@ import { type GithubValues, githubValues } from "#workflows/github/plan/run-valu
 import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
 import { instancesOf } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, Templates } from "#workflows/plan.ts";
+import { whyNotSelected } from "#workflows/reuse/selection.ts";
 import { member } from "../manifests/members.ts";
 
 /** `may run` means that the outcome depends on the outputs or results of other jobs. */
@@ -62,9 +63,10 @@ function predictRun(scope: Scope): Prediction[] {
       id,
       outcome: outcomeOf(predictions.filter((prediction) => prediction.job === id)),
     }));
-    predictions.push(
-      ...(values ? predictGithub(job, jobSpec, needs, { ...scope, values }) : [predictNative(job, jobSpec, needs)]),
-    );
+    const reason = whyNotSelected(plan, run.spec, job);
+    if (reason !== undefined) predictions.push({ job: job.id, outcome: "is left out", reason });
+    else if (values) predictions.push(...predictGithub(job, jobSpec, needs, { ...scope, values }));
+    else predictions.push(predictNative(job, jobSpec, needs));
   }
   return predictions;
 }

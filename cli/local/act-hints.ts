@@ -10,6 +10,10 @@ const flagAdvice: readonly (readonly [flags: RegExp, advice: string])[] = [
   [/^-n$|^--dryrun$/, dryRunAdvice],
   [/^-s/, "Export NAME and pass --secret NAME, or put NAME=value lines in a file and pass --secret-file."],
   [/^-W|^--workflows$/, "Specify the workflow file or directory as an argument, without a flag."],
+  [
+    /^--(reuse|rerun)$/,
+    "A temporary cluster has no earlier runs. Start a lasting one with `krt local up`, then use `krt workflow run -f FILE --reuse RUN`.",
+  ],
   [/^--input(-file)?$/, "To set an input, use --set NAME=VALUE."],
 ];
 

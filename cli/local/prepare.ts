@@ -1,14 +1,16 @@
 /** Turns the arguments of `krt local run` into a plan. */
 
 import { workflows } from "#api/resources.ts";
+import { withNeededJobs } from "#sdk/definitions/needed-jobs.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
-import type { GithubFlags } from "../github/flags.ts";
+import { type GithubFlags, nativeFlags } from "../github/flags.ts";
 import { type GithubOptions, readGithubOptions } from "../github/options.ts";
 import { githubFiles } from "../github/recognize.ts";
 import { type RawInputs, withInputs } from "../inputs/set-inputs.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { member } from "../manifests/members.ts";
+import { isGithubSelection, withOnlyJobs } from "../manifests/only-jobs.ts";
 import { type Plan, planOf, withParallelism } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import { readManifests } from "../manifests/read.ts";
@@ -38,7 +40,7 @@ export async function prepare(
 ): Promise<Plan> {
   await checkActArguments(pathArguments, options.namespace, env.files);
   const secrets = await readSecrets(options, env);
-  const github = await readGithubOptions(options, env);
+  const github = await readGithubOptions(options, env, nativeFlags);
   const warn = (line: string) => {
     if (!options.list) env.err.write(`${line}\n`);
   };
@@ -61,9 +63,10 @@ export async function prepare(
       : paths.flatMap((path) => manifests.filter((manifest) => isWorkflowOf(path, manifest)));
   const requestedWorkflows =
     options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
-  const complete = withBuiltInRuntimes(await onThisMachine(manifests, env.files));
+  const nativeJobs = manifests.some(isGithubSelection) ? undefined : options.job;
+  const complete = withBuiltInRuntimes(withNeededJobs(await onThisMachine(manifests, env.files), nativeJobs));
   const listing = withSecrets(withListedReferences(complete, manifests), secrets);
-  const ordered = planOf(withReferencedSecrets(listing, secrets), requestedWorkflows);
+  const ordered = withOnlyJobs(planOf(withReferencedSecrets(listing, secrets), requestedWorkflows), options.job);
   const uploads = options.upload && (await (await import("../inputs/uploads.ts")).readUploads(options.upload, env));
   const plan = withParallelism(withInputs(ordered, options.set, uploads), options.parallelism);
   if (options.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, options.matrix);

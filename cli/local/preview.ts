@@ -1,5 +1,6 @@
 /** `--list` and `--dry-run` of `krt local run`. */
 import { workflowRuns } from "#api/resources.ts";
+import { selectJobs } from "#sdk/definitions/needed-jobs.ts";
 import { listed } from "#workflows/compile/written-values.ts";
 import type { Environment } from "../environment.ts";
 import { type Prediction, predict } from "../github/predict.ts";
@@ -7,20 +8,16 @@ import { typedInputs } from "../inputs/set-inputs.ts";
 import { lintManifests } from "../lint/files.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
-import { type Execution, type Plan, templatesOfPlan } from "../manifests/plan.ts";
+import { type Plan, specOf, templatesOfPlan } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import { tableLines } from "../output/table.ts";
-
-/** Returns the Workflow that an execution runs, or the execution's own spec if it refers to none. */
-function specOf(plan: Plan, { object }: Execution): unknown {
-  const name = member(object.spec, "workflowRef", "name");
-  return typeof name === "string" ? templatesOfPlan(plan, object.metadata.namespace).workflow(name) : object.spec;
-}
 
 export function listLines(plan: Plan): string[] {
   const rows = plan.executions.flatMap((execution) => {
     const spec = specOf(plan, execution);
-    const jobs = entries(member(spec, "jobs"));
+    const jobs = entries(
+      selectJobs(member(spec, "jobs"), execution.kind === "Run" ? undefined : execution.object.spec?.onlyJobs),
+    );
     const idOf = (id: string) => String(member(spec, "jobs", id, "github", "id") ?? id);
     return jobs.map(([id, job]) => {
       const needs = listed(member(job, "needs")).map(idOf).join(",");

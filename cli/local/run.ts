@@ -2,7 +2,7 @@ import { type Command, Option } from "commander";
 import { collectValues, duration, pairs } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
 import type { ExitCode } from "../exit-codes.ts";
-import { type GithubFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
+import { type GithubFlags, nativeFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
 import { withActAdvice } from "./act-hints.ts";
 import type { SecretFlags } from "./secrets.ts";
 
@@ -13,6 +13,9 @@ Examples:
 
   Run all manifests in a directory, and keep the artifacts and workspaces:
     krt local run examples/data-sharing --keep
+
+  Run one job and the jobs that it needs:
+    krt local run workflow.yaml --job test
 
   Read a manifest from standard input:
     krt local run runtime.yaml - < workflow.yaml
@@ -88,5 +91,5 @@ export function addRun(local: Command, env: Environment, end: (code: ExitCode) =
     });
   const { outputError } = command.configureOutput();
   command.configureOutput({ outputError: (text, write) => outputError?.(withActAdvice(text), write) });
-  withGithubOptions(command);
+  withGithubOptions(command, nativeFlags);
 }

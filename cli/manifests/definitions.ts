@@ -1,5 +1,6 @@
 /** Stores the definitions of files in a persistent cluster, and describes what happened to them. */
 import type { Workflow } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { batches, functions, runtimes, workflows } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
@@ -14,6 +15,8 @@ export interface SubmitDeps {
   readonly sources: Sources;
   /** Called with each line for the user. */
   note(text: string): void;
+  /** Checks a run that the cluster would accept, before anything is uploaded or stored. */
+  checkRun?(run: WorkflowRun): Promise<void>;
 }
 
 /** Stores a definition, and returns the lines that describe the result. */

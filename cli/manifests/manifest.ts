@@ -1,6 +1,6 @@
 import type { KubeObject, New } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { asNew } from "#sdk/definitions/definition.ts";
+import { asNew, type Definition } from "#sdk/definitions/definition.ts";
 import { findKind } from "./kinds.ts";
 import { member } from "./members.ts";
 import { isNonEmptyString, isUnset, metadataProblem, missing } from "./metadata.ts";
@@ -9,7 +9,7 @@ import type { Position, Problem } from "./problem.ts";
 import { notAString } from "./wrong-type.ts";
 
 /** An object from a file. It has a known kind and a name, but has not otherwise been validated. */
-export interface Manifest {
+export interface Manifest extends Pick<Definition, "neededJobs"> {
   readonly file: string;
   readonly resource: ResourceType<KubeObject>;
   /** The object, including its namespace if the kind is namespaced. */

@@ -121,6 +121,12 @@ export function templatesOfPlan({ definitions }: Plan, namespace: string | undef
   return { workflow: (name) => find(workflows.kind, name), action: (name) => find(actions.kind, name) };
 }
 
+/** Returns the Workflow that an execution runs, or the execution's own spec if it refers to none. */
+export function specOf(plan: Plan, { object }: Execution): unknown {
+  const name = member(object.spec, "workflowRef", "name");
+  return typeof name === "string" ? templatesOfPlan(plan, object.metadata.namespace).workflow(name) : object.spec;
+}
+
 /**
  * Returns the Workflows that no other Workflow calls. For a cycle, returns all of them, so that the API server reports
  * it.

@@ -45,7 +45,7 @@ function namesOf(manifests: readonly Manifest[], kind: string, namespace: string
     .map(({ object }) => object.metadata.name);
 }
 
-export function referencesOf({ resource, object }: Manifest): Reference[] {
+export function referencesOf({ resource, object, neededJobs }: Manifest): Reference[] {
   const spec = object.spec;
   switch (resource.kind) {
     case "Run":
@@ -64,10 +64,10 @@ export function referencesOf({ resource, object }: Manifest): Reference[] {
     case "WorkflowRun":
       return [
         { kind: "Workflow", name: member(spec, "workflowRef", "name"), path: "spec.workflowRef.name" },
-        ...ofJobs(spec),
+        ...ofJobs(spec, neededJobs),
       ];
     case "Workflow":
-      return [...ofGitSource(member(spec, "source", "git")), ...ofJobs(spec)];
+      return [...ofGitSource(member(spec, "source", "git")), ...ofJobs(spec, neededJobs)];
     case "Runtime":
       return ["artifactStore.filesystem.volumeClaimName", "workspace.persistentVolumeClaim.claimName"].map((path) => ({
         kind: "PersistentVolumeClaim",
@@ -84,18 +84,16 @@ const ofGitSource = (git: unknown): Reference[] => [
   { kind: "Secret", name: member(git, "credentialsSecretName"), path: "spec.source.git.credentialsSecretName" },
 ];
 
-function ofJobs(spec: unknown): Reference[] {
+function ofJobs(spec: unknown, neededJobs: Manifest["neededJobs"]): Reference[] {
   return entries(member(spec, "jobs")).flatMap(([id, job]) => {
     const steps = member(job, "steps");
+    const runtime =
+      member(job, "isolation") === "Pod" && member(job, "container")
+        ? writtenRuntime({ "runs-on": member(job, "runs-on") })
+        : writtenRuntime(job);
+    const canRun = neededJobs === undefined || Object.hasOwn(neededJobs, id);
     return [
-      {
-        kind: "Runtime",
-        name:
-          member(job, "isolation") === "Pod" && member(job, "container")
-            ? writtenRuntime({ "runs-on": member(job, "runs-on") })
-            : writtenRuntime(job),
-        path: `spec.jobs[${id}].runs-on`,
-      },
+      { kind: "Runtime", name: canRun ? runtime : undefined, path: `spec.jobs[${id}].runs-on` },
       { kind: "Workflow", name: member(job, "uses"), path: `spec.jobs[${id}].uses` },
       ...(Array.isArray(steps) ? steps : []).map((step: unknown, index) => ({
         kind: "Action",

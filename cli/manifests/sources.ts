@@ -36,7 +36,8 @@ export async function readSources(
       const { namespace = "default" } = manifest.object.metadata;
       const upload = (runtime: string) => uploadThroughApi({ client, namespace, clock }, runtime);
       try {
-        const object = await sources.upload(manifest.object, { client, namespace, upload, report, signal });
+        const { neededJobs } = manifest;
+        const object = await sources.upload(manifest.object, { client, namespace, upload, report, signal, neededJobs });
         return { ...manifest, object };
       } catch (error) {
         if (signal.aborted) throw new CliError("interrupted", { cause: error, exitCode: exitCodes.interrupted });

@@ -55,10 +55,23 @@ export async function submit(plan: Plan, options: SubmitOptions): Promise<Workfl
   return created;
 }
 
+/** Validates a plan and uploads its files, but stores nothing. Each returned run carries its definitions. */
+export async function previewRuns(plan: Plan, options: SubmitOptions): Promise<WorkflowRun[]> {
+  const runs: WorkflowRun[] = [];
+  for (const run of await validateRuns(plan, await runsAsTrial(plan, options), options))
+    runs.push(await withFiles(run, true, options));
+  return runs;
+}
+
+type TrialOptions = Pick<SubmitOptions, "client" | "trial" | "deployCommand" | "whyKept">;
+
+export const runsAsTrial = async (plan: Plan, options: TrialOptions): Promise<boolean> =>
+  (await trialNotice(plan, options)) !== undefined;
+
 /** Returns the line that announces a trial, or undefined if the plan is not a trial. */
 async function trialNotice(
   { definitions, executions }: Plan,
-  { client, trial, deployCommand, whyKept }: SubmitOptions,
+  { client, trial, deployCommand, whyKept }: TrialOptions,
 ): Promise<string | undefined> {
   const advice = `To deploy your files, run \`${deployCommand}\`.`;
   const notice = "Starting a trial, which stores no Workflow.";

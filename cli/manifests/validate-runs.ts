@@ -29,20 +29,21 @@ export async function validateRuns(plan: Plan, isTrial: boolean, deps: SubmitDep
     const { metadata, spec } = execution.object;
     const scope = { client: deps.client, namespace: metadata.namespace ?? "default" };
     const run = { ...execution, templates: await usedTemplates(spec, plan.definitions, scope) };
-    await validate(run, plan, isTrial, deps.client);
+    await validate(run, plan, isTrial, deps);
     runs.push(run);
   }
   return runs;
 }
 
-async function validate(run: ValidatedRun, plan: Plan, isTrial: boolean, client: Client): Promise<void> {
+async function validate(run: ValidatedRun, plan: Plan, isTrial: boolean, deps: SubmitDeps): Promise<void> {
+  const { client } = deps;
   const { object, uploads, templates } = run;
   const regular = { ...object.spec, ...(uploads && { inputs: { ...object.spec?.inputs, ...uploads.preview() } }) };
   const spec = isTrial || templates.length > 0 ? asTrial(regular, templates.map(beforeUpload)) : regular;
   // Stored definitions can be larger than a run.
   if (!isTrial && jsonBytes(spec) > maxSpecBytes) return;
   const error = await dryRun({ ...object, spec }, client);
-  if (error === undefined) return;
+  if (error === undefined) return deps.checkRun?.({ ...object, spec });
   // A policy can forbid trials and allow the regular run. Policies are checked before the Workflow is looked up.
   if (!isTrial && isPolicyDenial(error) && !isPolicyDenial(await dryRun({ ...object, spec: regular }, client))) return;
   if (!isRejection(error)) throw error;

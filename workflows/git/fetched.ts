@@ -1,6 +1,7 @@
 /** Finds a Git source among the sources that a run has fetched. */
 
 import { type FetchedSource, GitSource } from "#api/kinds/git-source.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { repositoryErrors } from "#api/validation/run-source.ts";
@@ -25,6 +26,12 @@ export function evaluateGit({ git: written, ref }: FetchWork, { inputs }: RunVal
   const errors = repositoryErrors(git, "source.git");
   return errors.length > 0 ? { ok: false, message: formatErrors(errors) } : { ok: true, git };
 }
+
+/** Returns the part of the spec that makes a Run store the files of a commit as an artifact. */
+export const fetchSpec = ({ directory, "runs-on": _, ...source }: GitSource): Pick<RunSpec, "source" | "mode"> => ({
+  source,
+  mode: { task: { storeSource: directory === undefined ? {} : { directory } } },
+});
 
 export const findFetched = (sources: readonly FetchedSource[] | undefined, git: GitSource): FetchedSource | undefined =>
   sources?.find((source) => jsonEqual(source.git, git));

@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import { evaluateGit, resolvedCommit } from "#workflows/git/fetched.ts";
+import { evaluateGit, fetchSpec, resolvedCommit } from "#workflows/git/fetched.ts";
 import type { FetchWork } from "#workflows/plan.ts";
 import type { JobContext } from "../job/context.ts";
 import { decidedSources, whyCommitIsRejected } from "../run/git-sources.ts";
@@ -25,12 +25,7 @@ function report(context: JobContext, work: FetchWork, { status }: Run): StepRepo
 function runSpec(context: StepContext, work: FetchWork): BuiltSpec {
   const declared = evaluateGit(work, context.values);
   if (!declared.ok) return { ...declared, reason: "ExpressionFailed" };
-  const { directory, "runs-on": _, ...source } = declared.git;
   // Another Workflow of the run may have resolved the same ref for a different directory or Runtime.
   const resolved = resolvedCommit(decidedSources(context), declared.git);
-  const spec = {
-    source: resolved ? { ...source, commitSHA: resolved } : source,
-    mode: { task: { storeSource: directory === undefined ? {} : { directory } } },
-  };
-  return { ok: true, spec };
+  return { ok: true, spec: fetchSpec(resolved ? { ...declared.git, commitSHA: resolved } : declared.git) };
 }

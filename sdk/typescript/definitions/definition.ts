@@ -16,6 +16,8 @@ import type { ResourceType } from "#kube/resource.ts";
 export interface Definition {
   readonly resource: ResourceType<KubeObject>;
   readonly object: New<KubeObject> & { readonly [field: string]: unknown };
+  /** The jobs that can run, if `onlyJobs` leaves out the others. */
+  readonly neededJobs?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The kinds that files can contain, in the order in which they are applied. Referenced kinds come first. */

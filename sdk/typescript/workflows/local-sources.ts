@@ -36,6 +36,8 @@ interface UploadContext {
   /** Called with one line for each upload. By default, a warning lists the files that were left out. */
   readonly report?: ((line: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** The jobs whose Runtimes need the files. Defaults to all jobs of the Workflow. */
+  readonly neededJobs?: unknown;
 }
 
 export interface LocalSources {
@@ -87,7 +89,7 @@ export async function packSources(documents: readonly SourceDocument[]): Promise
       const { name = "" } = object.metadata;
       const folder = byWorkflow.get(keyOf(object));
       if (folder === undefined) throw new Error(`the source of Workflow ${name} was not packed`);
-      const runtime = await chooseSourceRuntime(name, declared.spec.jobs, context);
+      const runtime = await chooseSourceRuntime(name, context.neededJobs ?? declared.spec.jobs, context);
       const key = `${context.namespace}/${runtime}`;
       const artifact = folder.uploads.get(key) ?? (await send(folder, runtime, name, context));
       folder.uploads.set(key, artifact);

@@ -1,0 +1,114 @@
+/** Finds the run that `--reuse` names, and makes a new run continue it. */
+import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { isTrial } from "#api/workflows/trials.ts";
+import { isConflict } from "#kube/transport.ts";
+import { printable } from "#sdk/text.ts";
+import { continuing } from "#sdk/workflows/reuse.ts";
+import { errorMessage } from "#util/error-message.ts";
+import type { ClusterContext } from "../cluster/context.ts";
+import { isLatestAlias, listRecentRuns } from "../cluster/latest-run.ts";
+import { bareName } from "../cluster/object-name.ts";
+import { CliError } from "../errors.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { member } from "../manifests/members.ts";
+import type { ReuseFlags } from "./flags.ts";
+
+/** What is known about the new run before the earlier run is read. */
+interface NewRun {
+  readonly workflow: string | undefined;
+  readonly isTrial: boolean;
+}
+
+/** Returns the Workflow in `WORKFLOW@latest`. */
+export const workflowOfAlias = (text: string): string | undefined =>
+  /^([a-z0-9.-]+)@latest$/.exec(bareName(workflowRuns, text))?.[1];
+
+/** Reads a run by its name, its UID in the archive, or an alias. */
+export async function findEarlierRun(text: string, next: NewRun, cluster: ClusterContext): Promise<WorkflowRun> {
+  const { client, namespace, env } = cluster;
+  const name = bareName(workflowRuns, text);
+  if (!isLatestAlias(name)) return client.of(workflowRuns).get({ name, namespace });
+
+  const workflow = workflowOfAlias(name) ?? next.workflow;
+  const recent = await listRecentRuns(workflow, cluster);
+  // An author continues the draft, even if a schedule has started the deployed Workflow since.
+  const latest =
+    recent.findLast(({ run }) => isTrial(run) === next.isTrial) ?? (next.isTrial ? recent.at(-1) : undefined);
+  if (latest === undefined) throw nothingToReuse(workflow, recent.length > 0, cluster);
+
+  let run = await readRun(latest.run.metadata, cluster);
+  env.err.write(`krt: ${name} is WorkflowRun ${run.metadata.name}${isTrial(run) ? ", which is a trial" : ""}\n`);
+  const newest = recent.at(-1);
+  if (next.isTrial && newest !== undefined && newest !== latest)
+    env.err.write(`krt: to reuse the newer run that is not a trial, use --reuse ${newest.run.metadata.name}\n`);
+
+  const visited = new Set<string>();
+  while (run.spec.reuse !== undefined && hasAdoptedNothing(run) && !visited.has(run.metadata.uid)) {
+    visited.add(run.metadata.uid);
+    const { reuse } = run.spec;
+    env.err.write(`krt: ${run.metadata.name} ended before it adopted any results, so ${reuse.name} is reused\n`);
+    run = await readRun(reuse, cluster);
+  }
+  return run;
+}
+
+const hasAdoptedNothing = ({ status }: WorkflowRun): boolean => hasEnded(status?.phase) && !status?.reuse?.confirmed;
+
+/** A newer run can have the name of an archived run, which is then found by its UID. */
+async function readRun(
+  { name, uid }: { readonly name: string; readonly uid?: string | undefined },
+  { client, namespace }: ClusterContext,
+): Promise<WorkflowRun> {
+  const run = await client.of(workflowRuns).get({ name, namespace });
+  const isWanted = uid === undefined || [run.metadata.uid, run.status?.restoredFrom?.uid].includes(uid);
+  return isWanted ? run : client.of(workflowRuns).get({ name: uid, namespace });
+}
+
+function nothingToReuse(workflow: string | undefined, hasTrials: boolean, { namespace }: ClusterContext): CliError {
+  const runs = workflow === undefined ? "WorkflowRuns" : `runs of Workflow "${workflow}"`;
+  return new CliError(`found no ${runs} to reuse in namespace ${namespace}${hasTrials ? ", except trials" : ""}`, {
+    advice: hasTrials
+      ? "Only a trial can reuse a trial. Add --trial, or start a run without --reuse."
+      : "Start the first run without --reuse.",
+    exitCode: exitCodes.rejected,
+  });
+}
+
+/**
+ * Returns the spec with `reuse`, and with the time and the inputs of the earlier run.
+ *
+ * @param workflow the spec of the Workflow that the new run executes
+ * @throws CliError if the run cannot be reused
+ */
+export function withReuse(
+  spec: WorkflowRunSpec,
+  earlier: WorkflowRun,
+  workflow: unknown,
+  { rerun, keep }: ReuseFlags,
+): WorkflowRunSpec {
+  if (member(workflow, "github") !== undefined) {
+    throw new CliError("--reuse does not apply to GitHub workflows", {
+      advice: "Retry the run, or start a new run without --reuse.",
+    });
+  }
+
+  const reuse = {
+    name: earlier.metadata.name,
+    ...(rerun && { rerun: [...new Set(rerun)] }),
+    ...(keep && { keep: [...new Set(keep)] }),
+  };
+  try {
+    return continuing({ ...spec, reuse }, earlier, workflow);
+  } catch (error) {
+    const needsTrial = isTrial(earlier) && !isTrial({ spec });
+    return rethrowAsReuseError(error, needsTrial ? "Pass your files with -f, or add --trial." : undefined);
+  }
+}
+
+export function rethrowAsReuseError(cause: unknown, advice?: string): never {
+  if (!isConflict(cause)) throw cause;
+  const options = { cause, exitCode: exitCodes.rejected, ...(advice && { advice }) };
+  throw new CliError(`cannot reuse results: ${printable(errorMessage(cause))}`, options);
+}

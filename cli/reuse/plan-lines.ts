@@ -1,0 +1,59 @@
+/** Describes the plan of a run that reuses results. */
+import type { PlannedJob, ReuseStatus } from "#api/kinds/workflow-reuse.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { outdatedJobs } from "#api/workflows/reuse.ts";
+import { printable } from "#sdk/text.ts";
+import { listOf } from "#util/list-of.ts";
+import type { ClusterContext } from "../cluster/context.ts";
+import { reuseCommandLine } from "./command-line.ts";
+
+const verbs: Readonly<Record<PlannedJob["decision"], string>> = { Run: "run", Keep: "keep", LeaveOut: "leave out" };
+
+/** Returns no lines until the run has a plan. */
+export function planLines(run: WorkflowRun, cluster: ClusterContext): string[] {
+  const { reuse } = run.status ?? {};
+  if (reuse?.jobs === undefined) return [];
+
+  const outdated = outdatedJobs(run.status);
+  const ids = outdated.map(({ id }) => id);
+  const when = run.status?.completionTime === undefined ? " after this run has finished" : "";
+  const advice = [
+    `To run ${ids.length === 1 ? "it" : "them"}${when}, use:`,
+    `  ${reuseCommandLine(run, cluster, ids)}`,
+  ];
+  return describe(reuse, outdated, advice);
+}
+
+/** @param spec the run that the command would create */
+export function dryRunLines(reuse: ReuseStatus, { spec }: WorkflowRun): string[] {
+  const outdated = reuse.jobs?.filter(({ changes }) => changes !== undefined) ?? [];
+  const flag = spec.onlyJobs === undefined ? "--rerun" : "--job";
+  const added = outdated.map(({ id }) => `${flag} ${id}`);
+  const removed = outdated.filter(({ id }) => spec.reuse?.keep?.includes(id)).map(({ id }) => `--keep ${id}`);
+
+  const removal = removed.length > 0 ? `, and remove ${removed.join(" ")}` : "";
+  const advice = `To run ${outdated.length === 1 ? "it" : "them"}, add ${added.join(" ")}${removal}.`;
+  return [...describe(reuse, outdated, [advice]), "", "This was a dry run. No job was started."];
+}
+
+function describe(reuse: ReuseStatus, outdated: readonly PlannedJob[], advice: readonly string[]): string[] {
+  const { name, jobs = [], changedFiles = [] } = reuse;
+  const widthOf = (texts: readonly string[]) => Math.max(...texts.map((text) => text.length));
+  const verbWidth = widthOf(jobs.map(({ decision }) => verbs[decision]));
+  const idWidth = widthOf(jobs.map(({ id }) => id));
+
+  return [
+    `Reusing WorkflowRun ${name}:`,
+    ...jobs.map(
+      ({ id, decision, message }) => `  ${verbs[decision].padEnd(verbWidth)}  ${id.padEnd(idWidth)}  ${message}`,
+    ),
+    ...(changedFiles.length > 0 ? [`Changed files: ${listOf(changedFiles, changedFiles.length)}`] : []),
+    ...(jobs.every(({ decision }) => decision === "Run") && outdated.length === 0
+      ? []
+      : ["Secrets and images are not compared."]),
+    ...outdated.map(
+      ({ id, changes = [] }) => `Warning: the result of job ${id} is kept despite changes to ${listOf(changes)}.`,
+    ),
+    ...(outdated.length > 0 ? advice : []),
+  ].map(printable);
+}

@@ -1,0 +1,36 @@
+/** Finds the jobs that a run with `onlyJobs` can start, so that the Runtimes of the other jobs are not required. */
+import { propertiesOf } from "#util/json.ts";
+import { listed, membersOf } from "#workflows/compile/written-values.ts";
+import { type Definition, isWorkflow } from "./definition.ts";
+import { calledBy } from "./trial.ts";
+
+/** Returns these jobs and all jobs that they need. The jobs may not have been validated. */
+export function selectJobs(jobs: unknown, ids: readonly string[] | undefined): Record<string, unknown> {
+  const all = new Map(membersOf(jobs));
+  const selected = new Set(ids ?? all.keys());
+  for (const id of selected) for (const need of listed(propertiesOf(all.get(id)).needs)) selected.add(need);
+  return Object.fromEntries([...all].filter(([id]) => selected.has(id)));
+}
+
+const jobsOf = ({ object }: Definition): unknown => propertiesOf(object.spec).jobs;
+
+/** Sets `neededJobs` in each definition. A Workflow that a selected job calls needs all of its jobs. */
+export function withNeededJobs<T extends Definition>(
+  definitions: readonly T[],
+  onlyJobs: readonly string[] | undefined,
+): readonly T[] {
+  const selected = definitions.map((definition) => selectJobs(jobsOf(definition), onlyJobs));
+  // Without a selected job, the files have only definitions that a stored Workflow may call.
+  if (onlyJobs === undefined || selected.every((jobs) => Object.keys(jobs).length === 0)) return definitions;
+
+  const called = new Set(selected.flatMap((jobs) => calledBy({ jobs })));
+  const isCalled = (definition: T) => isWorkflow(definition) && called.has(definition.object.metadata.name);
+  for (const name of called) {
+    const workflow = definitions.find((each) => isWorkflow(each) && each.object.metadata.name === name);
+    for (const next of calledBy(workflow?.object.spec)) called.add(next);
+  }
+
+  return definitions.map((definition, index) =>
+    isCalled(definition) ? definition : { ...definition, neededJobs: selected[index] },
+  );
+}

@@ -1,0 +1,27 @@
+/** Prepares a run that reuses the results of an earlier run. */
+
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { propertiesOf } from "#util/json.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
+import { inheritedSpec } from "#workflows/reuse/inherited.ts";
+
+/** Returns the error for a run that the controller would fail with the reason CannotReuse. */
+export const cannotReuse = (message: string): StatusError => new StatusError(failure(409, "Conflict", message));
+
+/**
+ * Adds the time and the inputs of the earlier run to a spec. Admission does the same, but it can be unavailable.
+ *
+ * @param workflow the spec of the Workflow that the new run executes, which may not have been validated
+ * @throws StatusError with code 409 if the earlier run cannot be reused
+ */
+export function continuing(spec: WorkflowRunSpec, earlier: WorkflowRun, workflow: unknown): WorkflowRunSpec {
+  const { inputs } = plainTriggers(propertiesOf(workflow) as WorkflowSpec);
+  const completed = inheritedSpec(spec, earlier, Object.keys(propertiesOf(inputs)));
+
+  const problem = whyNotReusable({ spec: completed }, earlier);
+  if (problem !== undefined) throw cannotReuse(problem);
+  return completed;
+}
