@@ -31,6 +31,10 @@ function submittedFiles({ metadata }: WorkflowRun): string[] | undefined {
   }
 }
 
+/** Whether the run executes a GitHub workflow, which cannot reuse results. */
+export const isGithubRun = ({ spec, status }: WorkflowRun): boolean =>
+  spec.github !== undefined || status?.trigger !== undefined;
+
 /** Whether the run executes definitions that are not stored in the cluster. */
 export const carriesDefinitions = ({ spec }: WorkflowRun): boolean =>
   spec.jobs !== undefined || Object.keys({ ...spec.trial?.workflows, ...spec.trial?.actions }).length > 0;

@@ -4,6 +4,7 @@
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "../kinds/workflow-run.ts";
 import { hasEnded } from "./phases.ts";
+import { isComparison } from "./shown-jobs.ts";
 
 type Fields = Omit<WorkflowRunStatus, "phase">;
 
@@ -32,9 +33,21 @@ export function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string 
  * Returns the counts to show, such as `4/4 jobs` or `1/4 jobs, 3 failed`. Runs of earlier releases have no
  * `jobResults`.
  */
-export function jobCountsOf({ jobResults, jobs = {}, jobDetails, progress }: Fields = {}): string | undefined {
+export function jobCountsOf(status: Fields = {}): string | undefined {
+  const { jobResults, jobs = {}, jobDetails, progress } = withoutComparison(status);
   const counts = jobResults ?? (jobDetails === undefined ? jobResultsOf(jobs) : undefined) ?? progress;
   return counts?.replace(/^\d+\/\d+/, "$& jobs");
+}
+
+/** The stored counts include the job that compares the sources of two runs, which the author has not written. */
+function withoutComparison(status: Fields): Fields {
+  const { jobResults: _, jobs = {}, ...rest } = status;
+  const written = Object.entries(jobs).filter(([id]) => !isComparison(id, status));
+  if (written.length === Object.keys(jobs).length || status.jobDetails !== undefined) return status;
+
+  const leafJobs = written.filter(([, { instances }]) => instances === undefined);
+  const ended = leafJobs.filter(([, { phase }]) => hasEnded(phase));
+  return { ...rest, jobs: Object.fromEntries(written), progress: `${ended.length}/${leafJobs.length}` };
 }
 
 /**

@@ -6,7 +6,6 @@ import { stepRuns } from "#sdk/workflows/step-runs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
 import { type EarlierWork, followWorkflowRun } from "./follow-workflow.ts";
-import type { ClusterFlags } from "./options.ts";
 
 /** Reads a run before an action reopens it. A missing run is left for the action to report. */
 export async function readEarlierWork(name: string, cluster: ClusterContext): Promise<EarlierWork | undefined> {
@@ -27,17 +26,16 @@ export interface ReopenedRun {
   readonly actionMessage: string;
 }
 
-/** Follows the new attempt. A failure repeats the notice about changed definitions, which has scrolled away by then. */
+/** Follows the new attempt. A failure repeats the notice about old code, which has scrolled away by then. */
 export async function followReopenedRun(
   name: string,
   { earlier, actionMessage }: ReopenedRun,
-  flags: ClusterFlags,
   cluster: ClusterContext,
 ): Promise<ExitCode> {
   const code = await followWorkflowRun(name, true, true, cluster, earlier);
   if (code !== exitCodes.failed) return code;
   const { newRunHint } = await import("./new-run-hint.ts");
-  const hint = await newRunHint(name, actionMessage, flags, cluster);
-  if (hint !== undefined) cluster.env.out.write(`\n${hint}\n`);
+  const hint = await newRunHint(name, actionMessage, cluster);
+  if (hint.length > 0) cluster.env.out.write(`\n${hint.join("\n")}\n`);
   return code;
 }

@@ -1,6 +1,7 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { isComparison } from "#api/workflows/shown-jobs.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { stopWorkflowRun } from "#sdk/workflows/action-request.ts";
@@ -17,6 +18,7 @@ import { LiveDisplay } from "../progress/live.ts";
 import { recordText } from "../progress/log-line.ts";
 import { PlainDisplay } from "../progress/plain.ts";
 import { blockingWaits } from "../progress/waits.ts";
+import { reuseAdvice } from "../reuse/command-line.ts";
 import { planLines } from "../reuse/plan-lines.ts";
 import { differenceLines } from "../summary/differences.ts";
 import type { ClusterContext } from "./context.ts";
@@ -61,7 +63,9 @@ export async function followWorkflowRun(
   const announceGates = gateAnnouncer((text) => signal.aborted || display.note(text), cluster);
   // A Retry does not follow the plan of the first attempt.
   let hasShownPlan = earlier !== undefined;
+  let latest = run;
   const onChange = ({ run, used }: RunTree) => {
+    latest = run;
     if (!hasShownPlan && run.status?.reuse?.jobs !== undefined) {
       hasShownPlan = true;
       for (const line of planLines(run, cluster)) display.note(line);
@@ -78,7 +82,9 @@ export async function followWorkflowRun(
     if (output) {
       const { steps: startedSteps } = stepRuns(run, await readFamily(run, cluster));
       const show = async (step: StepRun) => {
-        if (!earlier?.runNames.has(step.runName)) await showStep(step, display, cluster, signal);
+        // The plan already reports the comparison, and a kept job has printed its output in an earlier run.
+        const isOld = earlier?.runNames.has(step.runName) || latest.status?.jobs?.[step.job]?.origin !== undefined;
+        if (!isOld && !isComparison(step.job, latest.status)) await showStep(step, display, cluster, signal);
       };
       runTree = await followSteps(run, { startedSteps, show, onChange, signal }, cluster);
     } else {
@@ -108,6 +114,8 @@ export async function followWorkflowRun(
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (finishedRun.status?.phase === "Succeeded") return exitCodes.succeeded;
   const failures = env.interrupted.aborted ? [] : await readFailureLines(runTree, cluster);
+  // After a Retry, the caller knows whether old code was the cause.
+  if (failures.length > 0 && earlier === undefined) failures.push(...reuseAdvice(finishedRun, cluster));
   if (failures.length > 0) out.write(`\n${failures.join("\n")}\n`);
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.failed;
 }

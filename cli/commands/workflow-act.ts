@@ -289,7 +289,7 @@ async function act(
     const text = await show(after, { resource: workflowRuns, format, now: clock.now(), list: names.length > 1 });
     writeAs(format.as, env.out, text);
   }
-  const follow = ([name, reopened]: [string, ReopenedRun]) => followReopenedRun(name, reopened, flags, cluster);
+  const follow = ([name, reopened]: [string, ReopenedRun]) => followReopenedRun(name, reopened, cluster);
   const result = await forEachItem(followed, cluster, follow);
   return code || result;
 }

@@ -17,6 +17,8 @@ import { showWorkflowLogs } from "../cluster/workflow-logs.ts";
 import type { ExitCode } from "../exit-codes.ts";
 import { describeObject, section, table } from "../output/describe.ts";
 import { sourceLines } from "../output/source-lines.ts";
+import { reuseAdvice } from "../reuse/command-line.ts";
+import { planLines } from "../reuse/plan-lines.ts";
 import type { VerbFlags } from "./types.ts";
 
 export const logs = (
@@ -66,7 +68,7 @@ function actionLines({ status }: WorkflowRun): string[] {
   return table(["TIME", "ATTEMPT", "ACTION", "USER", "DETAILS"], rows);
 }
 
-/** Returns the tree of a run's jobs, followed by its sources, its inputs, its waiting gates and its failures. */
+/** Returns the tree of a run's jobs, followed by its sources, its plan, its inputs, its waiting gates and its failures. */
 export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster: ClusterContext): Promise<string[]> {
   const { env } = cluster;
   const order = await orderOf(run, cluster);
@@ -75,9 +77,12 @@ export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster
   const lines = renderTree(run, { ...options, foldMatrices: expand !== true });
   const sources = sourceLines(run);
   if (sources.length > 0) lines.push("", ...sources);
+  const plan = planLines(run, cluster);
+  if (plan.length > 0) lines.push("", ...plan);
   for (const read of [readInputLines, readGateLines, readFailureLines]) {
     const paragraph = await read({ run, used }, cluster);
     if (paragraph.length > 0) lines.push("", ...paragraph);
   }
-  return lines;
+  const advice = reuseAdvice(run, cluster);
+  return advice.length > 0 ? [...lines, "", ...advice] : lines;
 }

@@ -4,6 +4,7 @@ import { summarizeExit } from "#api/logs/exit-message.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { displayPhase, type JobTimes, queuedMsOf, runningMsOf } from "#api/workflows/job-times.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { isComparison } from "#api/workflows/shown-jobs.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
 import { printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
@@ -76,6 +77,12 @@ function* workflowFacts(
   for (const [id, job] of Object.entries(run.status?.jobs ?? {})) {
     const path = [...parents, id];
     const key = `${run.metadata.uid}/${id}`;
+    if (isComparison(id, run.status) && job.phase !== "Failed") continue;
+    if (job.origin !== undefined) {
+      yield [`${key} kept`, { phase: job.phase, attempt: 1, line: `${label(path)} ${job.phase} (kept from ${job.origin.name})` }];
+      continue;
+    }
+
     for (const former of job.attempts ?? []) {
       yield fact(`${key} ${former.number}`, label(path), { ...former, attempt: former.number });
     }

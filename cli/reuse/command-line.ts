@@ -1,6 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { reuseCommand } from "#api/workflows/reuse-command.ts";
+import { isGithubRun, reuseCommand } from "#api/workflows/reuse-command.ts";
 import { shellArgument } from "#util/shell-quote.ts";
+import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { clusterWords } from "../cluster/options.ts";
 
@@ -11,4 +12,10 @@ export function reuseCommandLine(
   rerun?: readonly string[],
 ): string {
   return [env.invokedAs, reuseCommand(run, rerun), ...clusterWords(flags, namespace).map(shellArgument)].join(" ");
+}
+
+/** Offers `--reuse` after a run has failed. */
+export function reuseAdvice(run: WorkflowRun, cluster: ClusterContext): string[] {
+  if (run.status?.phase !== "Failed" || isGithubRun(run) || whyNotReusable(run, run) !== undefined) return [];
+  return ["After you fix the cause, keep the results that are still valid with:", `  ${reuseCommandLine(run, cluster)}`];
 }

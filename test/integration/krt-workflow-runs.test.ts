@@ -44,7 +44,7 @@ test("WORKFLOW@latest names the latest run, and retry --follow shows only the ne
 
   expect(await krt("workflow retry ci@latest --follow")).toMatchObject({
     code: 1,
-    out: expect.not.stringContaining("start a new run"),
+    out: expect.not.stringContaining("Hint:"),
   });
   const { code, out } = await krt("workflow retry ci@latest --set ok=true --follow");
   expect(code).toBe(0);
@@ -70,12 +70,12 @@ test("a Retry that fails without a deployed fix ends with the command for a new 
   const { code, out } = await krt("workflow retry unfixed --follow");
   expect(code).toBe(1);
   expect(out.trimEnd().split("\n").slice(-2)).toEqual([
-    "Hint: Workflow manual has changed since the run started, but the run keeps its original version. To use the changes, start a new run:",
-    expect.stringContaining(`  krt workflow run manual --set 'note=a b' -n ${namespace}`),
+    "Hint: Workflow manual has changed since the run started, but the run keeps its original version. To continue with the current code, use:",
+    expect.stringContaining(`  krt workflow run --reuse unfixed -n ${namespace}`),
   ]);
 });
 
-test("for a scheduled time, a failed Retry offers the backfill that uses the fix", async () => {
+test("for a scheduled time, a failed Retry offers a new run that has the fix and the same time", async () => {
   const load = {
     ...job('test -n "$FIXED" || { echo "::error::no rows"; exit 1; }'),
     strategy: { matrix: { region: ["south"] } },
@@ -88,9 +88,10 @@ test("for a scheduled time, a failed Retry offers the backfill that uses the fix
 
   await deployFix("sales");
   const { out } = await krt("workflow retry sales@latest --follow");
-  const [, command = ""] = /start a new run:\n {2}krt (.+)\n$/.exec(out) ?? [];
-  expect(command).toContain("workflow backfill sales --from 2025-06-01T00:30:00Z --to 2025-06-01T00:30:00Z --entry 1");
-  expect((await krt(command)).out).toContain("1 succeeded, 0 failed, 0 skipped");
+  const [, command = ""] = /current code, use:\n {2}krt (.+)\n$/.exec(out) ?? [];
+  expect(await krt(`${command} --name continued --follow`)).toMatchObject({ code: 0 });
+  const { spec } = await cluster.client.of(workflowRuns).get({ name: "continued", namespace });
+  expect(spec.scheduledTime).toBe("2025-06-01T00:30:00Z");
 });
 
 test("get shows the inputs and the approvers that the run has saved, and a command that rejects a gate", async () => {

@@ -59,7 +59,7 @@ function preview(
   const action = { metadata, spec: { workflowRef: { name: metadata.name }, ...spec } };
   const request = requestOf(action, { ...target, plan: planOf(target), now }, restoreWorkflowRun(status));
   const rejection = rejectionOf(requestObservers, request);
-  return rejection ?? { outcome: "Succeeded", message: withChangeNotice(describe(request), target.changedTemplates) };
+  return rejection ?? { outcome: "Succeeded", message: withChangeNotice(describe(request), target) };
 }
 
 function planOf({ run, revision }: RetryTarget): WorkflowPlan | undefined {

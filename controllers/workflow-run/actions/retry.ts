@@ -17,7 +17,7 @@ export function retry(request: ActionRequest): Applied {
     ...(atEveryDepth(attempt, ({ keptSteps }) => keptSteps).size > 0 && { fromFailedStep: true }),
   };
   const message = `WorkflowRun ${request.run.metadata.name} was restarted: ${describeAttempt(attempt)}`;
-  return { snapshot, taken, history, message: withChangeNotice(message, request.changedTemplates) };
+  return { snapshot, taken, history, message: withChangeNotice(message, request) };
 }
 
 /** Reopens a finished child run whose calling job is being retried. Returns undefined for any other run. */

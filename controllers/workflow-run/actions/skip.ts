@@ -15,7 +15,7 @@ export function skip(request: ActionRequest): Applied {
   const suppliedOutputs = Object.keys(action.spec.skip?.outputParameters ?? {}).length > 0;
   const history = { jobs: clip(jobs, 512), ...(suppliedOutputs && { suppliedOutputs }) };
   const message = `WorkflowRun ${run.metadata.name} continues without ${jobs}: ${describeAttempt(attempt)}`;
-  return { snapshot, taken, history, message: withChangeNotice(message, request.changedTemplates) };
+  return { snapshot, taken, history, message: withChangeNotice(message, request) };
 }
 
 export function acceptedSkip({ skipResult }: ActionRequest): SkipResult {

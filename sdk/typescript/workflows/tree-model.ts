@@ -12,6 +12,7 @@ import type {
 import type { Condition } from "#api/meta.ts";
 import { displayPhase, isInQueue, queuedMsOf, runningMsOf } from "#api/workflows/job-times.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { shownJobs } from "#api/workflows/shown-jobs.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
 import { jobCountsWithSkipsOf, stepMessage, waitOf } from "#api/workflows/summary.ts";
 import { isTrial } from "#api/workflows/trials.ts";
@@ -51,6 +52,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
   const counts = jobCountsWithSkipsOf(status);
   // The progress counts these jobs as finished, which looks as if they had run.
   const leftOut = Object.values(status?.jobs ?? {}).filter(({ reason }) => reason === "LeftOut").length;
+  const kept = Object.values(status?.jobs ?? {}).filter(({ origin, instances }) => origin && !instances).length;
   return {
     name: run.metadata.name,
     phase: status?.phase ?? "Pending",
@@ -59,6 +61,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
       ...(isTrial(run) ? ["trial"] : []),
       ...attemptOf(status ?? {}),
       ...(counts === undefined ? [] : [counts]),
+      ...(kept === 0 ? [] : [`${kept} kept`]),
       ...(leftOut === 0 ? [] : [`${leftOut} left out`]),
       ...(status?.commit === undefined ? [] : [`commit ${status.commit.slice(0, 7)}`]),
       ...(status?.displayName === undefined ? [] : [printable(status.displayName)]),
@@ -84,7 +87,7 @@ const withState = (ref: ArtifactRef, lifetime: ArtifactLifetime, now: number): D
 });
 
 function jobNodes({ status }: WorkflowRun, branch: Branch, order?: readonly string[]): TreeNode[] {
-  const jobStatuses = status?.jobs ?? {};
+  const jobStatuses = shownJobs(status);
   const instances = new Set(
     Object.entries(jobStatuses).flatMap(([id, { instances: count = 0 }]) => instanceIds(id, count)),
   );
@@ -149,6 +152,7 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
     durationMs: phase === "Queued" ? undefined : runningMsOf(job, now),
     // Users need the child WorkflowRun's name to resume, stop or inspect it.
     remarks: [
+      ...(job.origin === undefined ? [] : [`kept from ${job.origin.name}`]),
       ...attemptOf(job),
       ...queueRemarks(job, now),
       ...(job.workflowRunName === undefined ? [] : [`as ${job.workflowRunName}`]),

@@ -93,7 +93,7 @@ export const wordsOf = (message: string): string[] =>
 
 export function changeNotice(changed: readonly string[]): string {
   if (changed.length === 0) return "";
-  return `; ${listOf(changed)} ${changed.length > 1 ? "have" : "has"} changed since the run started, but the run keeps its original version (start a new run to use the changes)`;
+  return `; ${listOf(changed)} ${changed.length > 1 ? "have" : "has"} changed since the run started, but the run keeps its original version (to continue the finished run with the current code, use \`krt workflow run --reuse ci -n team\`)`;
 }
 
 function checkDescription(message: string, headline: string, { verdict, retry, changedTemplates }: AttemptCase): void {
