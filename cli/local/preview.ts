@@ -1,6 +1,7 @@
 /** `--list` and `--dry-run` of `krt local run`. */
 import { workflowRuns } from "#api/resources.ts";
 import { selectJobs } from "#sdk/definitions/needed-jobs.ts";
+import { beforeUpload } from "#sdk/definitions/store.ts";
 import { listed } from "#workflows/compile/written-values.ts";
 import type { Environment } from "../environment.ts";
 import { type Prediction, predict } from "../github/predict.ts";
@@ -42,7 +43,8 @@ export async function dryRunLines(plan: Plan, env: Environment): Promise<string[
     const title = `${nameOf(execution.manifest)} (${execution.manifest.file})`;
     if (execution.kind === "Run") return [`${title} runs on ${execution.object.spec.runtime}`];
     const { metadata, spec } = execution.object;
-    const templates = templatesOfPlan(plan, metadata.namespace);
+    // A Workflow compiles only with an uploaded source.
+    const templates = templatesOfPlan({ ...plan, definitions: plan.definitions.map(beforeUpload) }, metadata.namespace);
     const { name = "" } = spec.workflowRef ?? {};
     const workflow = templates.workflow(name);
     // The controller, rather than the API server, reports a missing input.

@@ -17,5 +17,8 @@ export function reuseCommandLine(
 /** Offers `--reuse` after a run has failed. */
 export function reuseAdvice(run: WorkflowRun, cluster: ClusterContext): string[] {
   if (run.status?.phase !== "Failed" || isGithubRun(run) || whyNotReusable(run, run) !== undefined) return [];
-  return ["After you fix the cause, keep the results that are still valid with:", `  ${reuseCommandLine(run, cluster)}`];
+  return [
+    "After you fix the cause, keep the results that are still valid with:",
+    `  ${reuseCommandLine(run, cluster)}`,
+  ];
 }

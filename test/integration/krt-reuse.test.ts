@@ -69,18 +69,21 @@ test("an author edits a draft until it passes, always with the same command", as
   expect(retry.out).toContain(command);
 
   await write("report.sh", "exit 4");
-  await write("odd\u001b[2Jname", "");
+  await write("odd\u202ename", "");
   const before = await runNames();
   const preview = await krt(`workflow run -f ${file} --reuse draft@latest --dry-run`);
   const plan = [
     "Reusing WorkflowRun draft-1:",
     "  keep  load    it succeeded in draft-1",
     "  run   report  it failed in draft-1",
-    "Changed files: odd\\u001b[2Jname and report.sh",
+    "Changed files: odd\\u202ename and report.sh",
     "Secrets and images are not compared.",
-    "Warning: the result of job load is kept despite changes to odd\\u001b[2Jname and report.sh.",
+    "Warning: the result of job load is kept despite changes to odd\\u202ename and report.sh.",
   ].join("\n");
-  expect(preview).toMatchObject({ code: 0, out: expect.stringContaining(`${plan}\nTo run it, add --rerun load.`) });
+  expect(preview, preview.err).toMatchObject({
+    code: 0,
+    out: expect.stringContaining(`${plan}\nTo run it, add --rerun load.`),
+  });
   expect(await runNames()).toEqual(before);
   const temporaryRuns = async () =>
     namesOf(await cluster.client.of(runs).list({ namespace })).filter((name) => name.startsWith("reuse-dry-run"));

@@ -34,7 +34,9 @@ function templateReasons(changed: readonly string[]): string[] {
 
 /** Only the author has the current files, so nobody else can know whether they have changed. */
 const trialReasons = (run: WorkflowRun): string[] =>
-  isTrial(run) && carriesDefinitions(run) ? ["the trial runs the files that were uploaded earlier, without later edits"] : [];
+  isTrial(run) && carriesDefinitions(run)
+    ? ["the trial runs the files that were uploaded earlier, without later edits"]
+    : [];
 
 function gitReasons({ status }: WorkflowRun): string[] {
   const movable = (status?.gitSources ?? []).filter(({ git, commit }) => !commit.startsWith(git.commitSHA ?? "HEAD"));
