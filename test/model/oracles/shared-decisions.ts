@@ -173,15 +173,18 @@ const firstAttempt = (job: Status) => (job.opened as { attempt: number } | undef
 
 /** A failed attempt is repeated while `retry` allows it. Attempts before a Retry WorkflowAction do not count. */
 export function retriedOrFailed(before: Status, event: object, reason?: unknown): Outcome {
-  const { retry, isEnding, noRetry } = event as RetryFacts;
+  const { retry, isEnding, noRetry, childFailures } = event as RetryFacts;
   const wasRejected = ((before.steps ?? []) as readonly Status[]).some((step) => step.reason === "GateStopped");
   const bad = ((before.steps ?? []) as readonly Status[]).find(
     ({ phase, continued }) => phase === "Cancelled" || (phase === "Failed" && !continued),
   );
-  const cause = bad?.phase === "Failed" ? bad.reason : reason;
+  const causes = childFailures ?? [bad?.phase === "Failed" ? bad : { reason, exitCode: undefined }];
+  const isSelected = (cause: { readonly reason?: unknown; readonly exitCode?: unknown }) =>
+    retry?.reasons?.some((listed) => listed === cause.reason) ||
+    retry?.exitCodes?.some((listed) => listed === cause.exitCode);
   const isRetried =
     retry &&
-    (retry.reasons?.some((listed) => listed === cause) ?? true) &&
+    ((retry.reasons ?? retry.exitCodes) === undefined || causes.every(isSelected)) &&
     !isEnding &&
     !noRetry &&
     !wasRejected &&

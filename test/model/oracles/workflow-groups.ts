@@ -154,7 +154,7 @@ const jobWorkflowRules: Oracle = {
         event.type !== "CHILD_SEEN" || after.reason === waitReason(event),
       "a continued child is not created":
         event.type !== "DUE" || effects.includes("createChild") === !field(event, "startTime"),
-      "a running job names its child": !isActive(after) || has(after, "workflowRunName"),
+      "a running job names its child": !isActive(after) || has(after, "workflowRunName") !== has(after, "batchName"),
       "a child is ordered only of a job that is recorded as Running":
         !effects.includes("createChild") || after.phase === "Running",
       "what was seen is never ordered again": !(effects.includes("createChild") && isObserved(before)),

@@ -1,7 +1,9 @@
 /** Builds the objects around the job `build` of a WorkflowRun, for the situations of jobs and steps. */
 import { expect } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus, StepStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { contextOf, matrixStopOf, newAccumulator } from "#controllers/workflow-run/job/advance-jobs.ts";
@@ -9,11 +11,12 @@ import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
 import { freeBytes } from "#controllers/workflow-run/status/budget.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
-import { observedStateOf } from "#test/support/large-workflows.ts";
+import { observedStateOf, runtime } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { finish } from "#util/work.ts";
 import { childWorkspaceName } from "#workflows/children/workspace.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
+import type { InputValue } from "#workflows/inputs/inputs.ts";
 import { planOf } from "#workflows/matrix/matrix.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import { calledWorkflows } from "../arrangements/shared-scenarios.ts";
@@ -31,10 +34,13 @@ export const overdueRun = { spec: { timeout: "1s" }, run: { startTime: timestamp
 export const slots = { jobs: { running: 0 }, isSuspended: false, isAboutToEnd: false };
 export const containing = (text: string): string => expect.stringContaining(text);
 
-export function compiled(spec: WorkflowSpec, action?: ActionSpec): Compiled<WorkflowPlan> {
+export const ago = (ms: number): string => timestamp(now - ms);
+
+/** @param called the Workflow with the name `custom` */
+export function compiled(spec: WorkflowSpec, action?: ActionSpec, called?: WorkflowSpec): Compiled<WorkflowPlan> {
   return compileWorkflow(spec, {
     path: "spec",
-    templates: { action: () => action, workflow: (name) => calledWorkflows[name] },
+    templates: { action: () => action, workflow: (name) => (name === "custom" ? called : calledWorkflows[name]) },
   });
 }
 
@@ -51,6 +57,7 @@ export interface Objects {
   readonly plan: Compiled<WorkflowPlan>;
   readonly id?: string;
   readonly spec?: WorkflowRunSpec;
+  readonly inputs?: Readonly<Record<string, InputValue>>;
   readonly run?: Partial<WorkflowRunStatus>;
   /** By default, the dependencies have succeeded. */
   readonly jobs?: Readonly<Record<string, JobStatus>>;
@@ -73,6 +80,28 @@ export function ownedRun(name: string, status?: Run["status"], spec: Partial<Run
   };
 }
 
+export const ownedWorkspace = (
+  name: string,
+  { metadata, spec, status }: { [Part in "metadata" | "spec" | "status"]?: Partial<PersistentWorkspace[Part]> },
+): Found<PersistentWorkspace> => ({
+  kind: "owned",
+  object: {
+    metadata: { name, uid: name, ...metadata },
+    spec: { runtime: "bash", ...spec },
+    ...(status && { status: { phase: "Pending", ...status } }),
+  },
+});
+
+export const runtimeWith = (spec: Partial<RuntimeSpec> = {}, name = "bash"): Runtime => ({
+  metadata: { ...runtime.metadata, name },
+  spec: { ...runtime.spec, ...spec },
+});
+
+export const claimStore = { driver: "Filesystem", filesystem: { volumeClaimName: "store" } } as const;
+
+/** The facts of CANNOT_START. */
+export const cannotStart = (reason: string, text: string) => ({ reason, message: containing(text), now });
+
 /** Derives the job's context from the objects, with the controller's own code. */
 export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
   const { plan, id = "build", workspace = "Bound", bytesLeft } = objects;
@@ -83,7 +112,7 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
   const observed: ObservedState = {
     ...empty,
     run: { ...owner, spec: objects.spec ?? {}, status: runStatus },
-    source: { kind: "plan", compiled: plan, inputs: {} },
+    source: { kind: "plan", compiled: plan, inputs: objects.inputs ?? {} },
     workspaces: new Map(
       workspace === "absent" || workspace === "refused"
         ? []

@@ -1,11 +1,9 @@
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import type { RunSpec, RunStatus } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import { jobObservers } from "#controllers/workflow-run/job/observe-steps.ts";
-import { cancelFacts } from "#controllers/workflow-run/job/observe-stop.ts";
 import { type JobEvent, jobMachine } from "#machines/job/machine.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { artifact, job, step } from "../arrangements/workflow-fixture.ts";
@@ -23,7 +21,6 @@ import {
 import {
   type Case,
   containing,
-  ending,
   inPhases,
   invalid,
   jobContextOf,
@@ -294,41 +291,4 @@ testObservers("job", {
     "a saved job has no empty workspace":
       /WORKSPACE_SAVED((?!RESTORE_STARTED).)*(EMPTY_WORKSPACE_LOST|NAME_TAKEN|WORKSPACE_REFUSED)/,
   },
-});
-
-test.each([
-  ["always()", { checksStatus: true, value: true, trueWithoutStop: true }],
-  ["!cancelled()", { checksStatus: true, value: false, trueWithoutStop: true }],
-  ["always() && fromJSON('{')", { checksStatus: true }],
-  ["true", { checksStatus: false }],
-])("CANCEL reports if: %s when the run allows cleanup jobs", (condition, facts) => {
-  const context = jobContextOf({ phase: "Running" }, { plan: planWith({ ...build, if: condition }) });
-  const otherRequest = { reason: "InstanceFailed", message: "fail-fast" } as const;
-  expect(cancelFacts({ ...context, runStop: { ...ending, hasCleanupJobs: true }, matrixStop: otherRequest })).toEqual({
-    ...ending,
-    allowsCleanup: true,
-    ...facts,
-    otherRequest,
-  });
-  expect(cancelFacts({ ...context, runStop: ending, matrixStop: otherRequest })).toEqual(ending);
-  expect(cancelFacts({ ...context, runStop: undefined, matrixStop: otherRequest })).toEqual(otherRequest);
-});
-
-const full: RunStatus = { phase: "Pending", reason: "InsufficientCapacity" };
-
-test.each<[RunStatus, Partial<RunSpec>, string]>([
-  [full, {}, "OtherWork"],
-  [full, { resources: { requests: { gpu: 1 } } }, "LargerPod"],
-  [{ phase: "Pending", reason: "NoReadyPods" }, {}, "PodStart"],
-  [{ ...full, assignmentEpoch: 2 }, {}, "PodStart"],
-  [{ ...full, attempt: 1 }, {}, "Nothing"],
-])("QUEUE_SEEN reports that a first Run with %j and %j waits for %s", (runStatus, spec, waitsFor) => {
-  const queuedSince = timestamp(now - 5000);
-  const status: JobStatus = {
-    phase: "Running",
-    queuedSince,
-    steps: [{ name: "test", phase: "Running", runName: "r" }],
-  };
-  const context = jobContextOf(status, { plan, observed: { runs: new Map([["r", ownedRun("r", runStatus, spec)]]) } });
-  expect(jobObservers.QUEUE_SEEN?.(context, status)).toEqual({ waitsFor, since: now });
 });

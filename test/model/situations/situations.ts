@@ -28,7 +28,7 @@ export type Situation<M extends AnyStateMachine, ObservedState> = (
 const byType = (events: Iterable<{ readonly type: string }>) =>
   Object.fromEntries([...events].map((event) => [event.type, event]));
 
-function modelOf(name: string): (typeof modelled)[number] {
+export function modelOf(name: string): (typeof modelled)[number] {
   const model = modelled.find((lifecycle) => lifecycle.name === name);
   if (model === undefined) throw new RangeError(`test/model has no model of the ${name} statechart`);
   return model;
