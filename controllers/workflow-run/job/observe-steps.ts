@@ -69,9 +69,10 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   SUSPENSION_SEEN: observeSuspension,
   TIME_OUT(context, job) {
     const { now, hasPassed } = context;
-    if (!hasPassed(deadlineOf(job, jobTimeoutMs(context)))) return undefined;
+    const timeoutMs = jobTimeoutMs(context);
+    if (timeoutMs === undefined || !hasPassed(deadlineOf(job, timeoutMs))) return undefined;
     const wait = reasonsWithoutPod.includes(job.reason) ? `, and was still waiting: ${job.message}` : "";
-    const message = `the job took longer than ${formatDuration(jobTimeoutMs(context) ?? 0)}${wait}`;
+    const message = `the job took longer than ${formatDuration(timeoutMs)}${wait}`;
     return { message: budgetOf(context).clip(message), now };
   },
   WORKSPACE_LOST(context, job) {

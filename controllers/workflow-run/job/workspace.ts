@@ -74,9 +74,10 @@ export function workspaceNameOf(
 
 /** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
 function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
-  const phase = found.kind === "owned" ? (found.object.status?.phase ?? "Pending") : "Released";
-  if (phase !== "Lost") return phase === "Released" ? "the job's files were deleted" : undefined;
-  const { reason, message, save } = ifOwned(found)?.status ?? {};
+  const status = ifOwned(found)?.status;
+  if (found.kind !== "owned" || status?.phase === "Released") return "the job's files were deleted";
+  if (status?.phase !== "Lost") return undefined;
+  const { reason, message, save } = status;
   if (reason === "RestoreFailed") return `${notRestored}: ${message}`;
   const cause = crashIn(found) ?? (save?.error && `they could not be saved: ${save.error}`);
   return startFailure(found) ?? `the job's Pod was lost, along with its files${cause ? `; ${cause}` : ""}`;

@@ -178,8 +178,10 @@ export function retriedOrFailed(before: Status, event: object, reason?: unknown)
   const bad = ((before.steps ?? []) as readonly Status[]).find(
     ({ phase, continued }) => phase === "Cancelled" || (phase === "Failed" && !continued),
   );
-  const causes = childFailures ?? [bad?.phase === "Failed" ? bad : { reason, exitCode: undefined }];
-  const isSelected = (cause: { readonly reason?: unknown; readonly exitCode?: unknown }) =>
+  const causes: readonly Readonly<Record<string, unknown>>[] = childFailures?.map((each) => ({ ...each })) ?? [
+    bad?.phase === "Failed" ? bad : { reason },
+  ];
+  const isSelected = (cause: (typeof causes)[number]) =>
     retry?.reasons?.some((listed) => listed === cause.reason) ||
     retry?.exitCodes?.some((listed) => listed === cause.exitCode);
   const isRetried =

@@ -28,6 +28,7 @@ const batches = {
     batch(undefined, { env: { A: "1" }, resources: { requests: { cpu: 1 }, limits: { memory: "1Gi" } } }),
     undefined,
   ],
+  "a variable with several entries": [batch(undefined, { env: { A: "B=1\nC=2" } }), undefined],
   "invalid items": [batch({ items: invalid }), "batch.items: "],
   "broken JSON": [batch({ items: "['a'${{ run.name }}" }), "batch.items starts like a JSON array"],
   "no items": [batch({ items: "${{ run.workflow }}" }), "batch.items is empty"],
@@ -160,7 +161,10 @@ testCombinations(
     const status: WorkflowRunStatus = {
       phase: "Failed",
       reason: "JobFailed",
-      jobs: { first: innerJobs[first][0], second: innerJobs[second][0] },
+      // A child whose definition is invalid has no jobs.
+      ...((first !== "succeeded" || second !== "succeeded") && {
+        jobs: { first: innerJobs[first][0], second: innerJobs[second][0] },
+      }),
       ...(wasStopped && { shutdown: "Stop" }),
     };
 
@@ -174,7 +178,10 @@ testCombinations(
       status: { phase: "Running", attempt: 1, workflowRunName: "child" },
       objects: {
         plan: planWith({ ...call, retry: { attempts: 2, ...selection } }),
-        observed: { children: named({ metadata, spec: {}, status }), relatives: () => [grandchild] },
+        observed: {
+          children: named({ metadata, spec: {}, status }),
+          ...([first, second].includes("a call") && { relatives: () => [grandchild] }),
+        },
       },
       reports: {
         CHILD_FAILED: {
@@ -197,7 +204,7 @@ testCombinations(
   { rootAttempt: [undefined, 1, 2], continues: ["child", "another child"], isStopping: booleans },
   ({ rootAttempt, continues, isStopping }) => {
     const opened = { runAttempt: 2, attempt: 2, call: { name: continues.replace(" ", "-"), rootAttempt: 2 } };
-    const status: WorkflowRunStatus = { phase: "Cancelled", shutdown: "Stop", ...(rootAttempt && { rootAttempt }) };
+    const status: WorkflowRunStatus = { phase: "Failed", shutdown: "Stop", ...(rootAttempt && { rootAttempt }) };
     const hasEnded = continues !== "child" || rootAttempt === 2;
     return {
       statechart,

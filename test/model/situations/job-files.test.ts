@@ -4,6 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import { withPages } from "#kube/job-details.ts";
 import { job, step } from "../arrangements/workflow-fixture.ts";
 import { archiveOf } from "../samples/samples.ts";
 import { booleans, namesOf, testCombinations } from "./job-combinations.ts";
@@ -15,6 +16,7 @@ import {
   type Objects,
   ownedRun,
   ownedWorkspace,
+  owner,
   planWith,
   podLost,
   runtimeWith,
@@ -351,6 +353,30 @@ testCombinations(
         plan: compiled({ jobs: { build: spec } }),
       },
       reports: { EMPTY_WORKSPACE_LOST: message && { message: containing(message), now } },
+    };
+  },
+);
+
+testCombinations(
+  "a long rejection in full only if the status has the space",
+  { length: [100, 1000], bytesLeft: [undefined, 10_000, 0], hasPages: booleans },
+  ({ length, bytesLeft, hasPages }) => {
+    const status: JobStatus = { phase: "Queued", attempt: 1, steps: [{ ...next, name: "a" }, next] };
+    const jobs = { build: status };
+    const stored = { ...owner, status: { phase: "Running" as const, jobDetails: { pages: ["page"], recent: "[]" } } };
+    const run = withPages(stored, [{ name: "page", length: 0, jobs }]);
+    const rejections = new Map([[workspaceName(status), "x".repeat(length)]]);
+
+    // A long message alone must not move the jobs out of the object, which holds 768 KiB.
+    const fits = length === 100 || bytesLeft === undefined || (hasPages && bytesLeft > 0);
+    const message = fits ? "x".repeat(length) : `${"x".repeat(127)}…`;
+    return {
+      status,
+      objects: {
+        ...around(status, undefined, { rejections, ...(hasPages && { run }) }),
+        ...(bytesLeft !== undefined && { bytesLeft }),
+      },
+      reports: { WORKSPACE_MISSING: false, WORKSPACE_REFUSED: { reason: "ChildRefused", message, now } },
     };
   },
 );

@@ -66,6 +66,8 @@ export interface Objects {
   readonly now?: number;
   /** The job in the API server, if it has changed since it was stored. */
   readonly stored?: JobStatus | undefined;
+  /** The job before this reconcile, if it has changed since then. Undefined if it was not listed. */
+  readonly before?: JobStatus | undefined;
   /** The number of bytes by which the status may still grow. */
   readonly bytesLeft?: number;
 }
@@ -135,9 +137,11 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
   if (!subject) throw new RangeError(`there is no job ${id}: ${JSON.stringify(plan)}`);
   const state = finish(newAccumulator({ ...observed, ...reconcileTime(objects.now ?? now) }, plan.plan, runStatus));
   const context = contextOf(state, subject, id, id === subject.id ? {} : { stop: matrixStopOf(state, subject) });
+  const { [id]: _, ...otherJobs } = context.jobs;
   return {
     ...context,
     ...(bytesLeft !== undefined && { runBudget: context.runBudget.minus(freeBytes(observed.run.status) - bytesLeft) }),
+    ...("before" in objects && { jobs: { ...otherJobs, ...(objects.before && { [id]: objects.before }) } }),
     ...("stored" in objects && {
       run: { ...owner, status: { phase: "Running", jobs: objects.stored ? { [id]: objects.stored } : {} } },
     }),

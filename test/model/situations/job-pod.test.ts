@@ -112,10 +112,9 @@ testCombinations(
   ({ runsOn, container, hasContainers }) => {
     const github = { "runs-on": runsOn, ...(container && { container }) };
     const build = { steps: [{ id: "test", github: { step: { run: "true" } } }], github };
-    const settings = { runners: [{ labels: ["ubuntu-latest"], runtime: "bash" }] };
     return {
       status: waiting,
-      objects: { plan: compiled({ github: { settings }, jobs: { build } }), observed: { hasContainers } },
+      objects: { plan: compiled({ github: {}, jobs: { build } }), observed: { hasContainers } },
       reports: { CANNOT_START: runsOn === invalid && cannotStart("ExpressionFailed", "runs-on: ") },
     };
   },
@@ -150,6 +149,7 @@ const queuedJobs = Object.fromEntries(
 
 const histories = {
   new: {},
+  "is not listed": {},
   "has an unbound workspace": { workspace: { status: { phase: "Pending" } } },
   "has a bound workspace": { workspace: { status: { phase: "Bound", boundPod: "p" } }, wasPlaced: true },
   "has a dedicated Pod": { workspace: { spec: { mode: "DedicatedPod" } }, isDedicated: true },
@@ -192,6 +192,7 @@ testCombinations(
       objects: {
         plan: compiled({ jobs: { build } }),
         jobs: queuedJobs,
+        ...(history === "is not listed" && { before: undefined }),
         observed: {
           runs: new Map(queuedRuns),
           firstSeenTimes: new Map([["child", now - 500]]),

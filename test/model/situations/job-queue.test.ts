@@ -72,7 +72,7 @@ interface Wait {
   readonly requests?: NonNullable<RunSpec["resources"]>["requests"];
   /** The reason of the workspace, if it has a dedicated Pod. */
   readonly dedicated?: "InsufficientCapacity" | "PodStarting";
-  readonly hasRuntime?: false;
+  readonly hasRuntime?: boolean;
   /** `either` is other work if the Runtime has a ready Pod, and otherwise the start of a Pod. */
   readonly waitsFor: QueueFacts["waitsFor"] | "either";
 }
@@ -168,6 +168,78 @@ testCombinations(
       status: { ...running, phase, queuedSince: ago(4000), steps: [current] },
       objects: { plan, observed: { runs: new Map([["r", run]]) } },
       reports: { QUEUE_SEEN: { waitsFor: "Nothing", since: startedMsAgo === 3999 ? now - 3999 : now } },
+    };
+  },
+);
+
+interface Neighbor {
+  readonly run?: RunStatus;
+  /** The workspace that the Run uses. By default, it is bound. */
+  readonly workspace?: keyof typeof workspaceParts;
+  readonly isNew?: true;
+  /** `in a full pool` counts only if the Runtime exists and cannot grow. */
+  readonly counts: "always" | "in a full pool" | "never";
+}
+
+const unbound = "waits for this Run";
+const notBound = { phase: "Pending", reason: "WorkspaceNotBound" } as const;
+const neighbors = {
+  "not scheduled yet": { counts: "always" },
+  assigned: { run: { phase: "Scheduled" }, counts: "always" },
+  "just started": { run: { phase: "Running", startTime: ago(499) }, counts: "always" },
+  executing: { run: { phase: "Running", startTime: ago(500) }, workspace: unbound, counts: "never" },
+  "started on a node whose clock is ahead": { run: { phase: "Running", startTime: ago(-500) }, counts: "never" },
+  "finished, but not recorded": { run: { phase: "Succeeded" }, counts: "always" },
+  nominated: { run: { ...full, nominatedPodUID: "p" }, workspace: unbound, counts: "always" },
+  "just created": { run: full, workspace: unbound, isNew: true, counts: "always" },
+  "not reported yet": { workspace: unbound, counts: "in a full pool" },
+  "without a free slot": { run: full, workspace: unbound, counts: "in a full pool" },
+  "without a ready Pod": { run: { phase: "Pending", reason: "NoReadyPods" }, workspace: unbound, counts: "never" },
+  "behind a Run on its own Pod": { run: full, counts: "never" },
+  "with a deleted workspace": { run: full, workspace: "is being deleted", counts: "never" },
+  "unaware of its binding": { run: notBound, counts: "always" },
+  "waiting for its binding": { run: notBound, workspace: "is being bound", counts: "always" },
+  "waiting for an isolated Pod": { run: notBound, workspace: "has no Pod", counts: "never" },
+} satisfies Record<string, Neighbor>;
+
+const lateBinding = { bindingMode: "WaitForFirstRun" } as const;
+const workspaceParts = {
+  "is bound": { status: { phase: "Bound", reason: "Bound" } },
+  "waits for this Run": { spec: lateBinding },
+  "is being deleted": { spec: lateBinding, metadata: { deletionTimestamp: ago(0) } },
+  "is being bound": {},
+  "has no Pod": { status: { reason: "InsufficientCapacity" } },
+} as const;
+
+testCombinations(
+  "which started jobs hold back a new job",
+  { neighbor: namesOf(neighbors), count: [2, 56], pool: ["missing", "fixed", "new", "growing", "at its maximum"] },
+  ({ neighbor, count, pool }) => {
+    const { run, workspace = "is bound", isNew, counts }: Neighbor = neighbors[neighbor];
+    const started: JobStatus = { ...running, steps: [earlier, current] };
+    const atGate: JobStatus = { ...running, phase: "Suspended", steps: [{ name: "gate", phase: "Suspended" }] };
+    const desiredReplicas = pool === "growing" ? 2 : 3;
+    const runtime = {
+      ...runtimeWith(pool === "fixed" ? {} : { autoscaling: { maxReplicas: 3 } }),
+      ...(pool !== "new" && { status: { desiredReplicas } }),
+    };
+
+    const isFull = pool === "fixed" || pool === "at its maximum";
+    const isCounted = counts === "always" || (counts === "in a full pool" && isFull);
+    return {
+      status: { phase: "Waiting" },
+      objects: {
+        plan,
+        jobs: { atGate, ...Object.fromEntries(Array.from({ length: count }, (_, index) => [`job-${index}`, started])) },
+        observed: {
+          runs: new Map([["r", ownedRun("r", run, { workspace: { name: "w" } })]]),
+          workspaces: new Map([["w", ownedWorkspace("w", workspaceParts[workspace])]]),
+          firstSeenTimes: new Map([["child", now - (isNew ? 499 : 500)]]),
+          runtimeOf: () => (pool === "missing" ? undefined : runtime),
+        },
+      },
+      reports: { BACKLOG_SEEN: isCounted && { backlog: count, inGroup: false } },
+      leadsTo: isCounted && count === 56 ? "Waiting" : "Queued",
     };
   },
 );

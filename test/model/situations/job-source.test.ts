@@ -232,7 +232,7 @@ testCombinations(
   { receiver: namesOf(receivers), store: ["no Runtime", "none", "claim"], isGit: booleans },
   ({ receiver, store, isGit }) => {
     const build: JobSpec = receivers[receiver];
-    const source = isGit ? { git } : { artifact: files, install: {} };
+    const source = isGit ? { git } : { artifact: files, install: { language: "python" as const } };
     const runtime = runtimeWith(store === "claim" ? { artifactStore: claimStore } : {});
     const readsFiles = receiver !== "only a gate" && receiver !== "source: none";
     return {

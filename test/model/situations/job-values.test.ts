@@ -43,29 +43,27 @@ testCombinations(
       `left.${index}`,
       { ...status, matrix: { n: index + 1 }, ...recorded },
     ]);
-    if (!hasOutput && !both.some(([status]) => "continued" in status)) return undefined;
+    if (!hasOutput && !both.every(([status]) => "continued" in status)) return undefined;
     return {
       status: finished("Succeeded"),
       objects: {
         plan: compiled({
           jobs: {
             left,
-            build: { ...plain, needs: ["left"], outputs: hasOutput ? outputs : { merged: outputs.merged } },
+            build: { ...plain, needs: ["left"], outputs },
           },
         }),
         jobs: { left: { phase: "Succeeded", instances: 2, ...recorded }, ...Object.fromEntries(instances) },
       },
       reports: {
         STEPS_FINISHED: {
-          outputs: hasOutput
-            ? {
-                results: both.map(([, result]) => result).join(),
-                outcomes: both.map(([, , outcome]) => outcome).join(),
-                values: "1,2",
-                all: "1,1",
-                merged: "1",
-              }
-            : { merged: "" },
+          outputs: {
+            results: both.map(([, result]) => result).join(),
+            outcomes: both.map(([, , outcome]) => outcome).join(),
+            values: "1,2",
+            all: hasOutput ? "1,1" : ",",
+            merged: hasOutput ? "1" : "",
+          },
           now,
         },
       },
@@ -100,10 +98,15 @@ const failures = {
 
 testCombinations(
   "why the run fails, to a job that reads run.reason",
-  { left: namesOf(failures), right: namesOf(failures), rightMsAgo: [undefined, 1000, 2000, 3000] },
-  ({ left, right, rightMsAgo }) => {
+  {
+    leftId: ["left", "root"],
+    left: namesOf(failures),
+    right: namesOf(failures),
+    rightMsAgo: [undefined, 1000, 2000, 3000],
+  },
+  ({ leftId, left, right, rightMsAgo }) => {
     const ends = [
-      { id: "left", cause: left, msAgo: 2000 },
+      { id: leftId, cause: left, msAgo: 2000 },
       { id: "right", cause: right, msAgo: rightMsAgo },
     ];
     const jobs = ends.map(({ id, cause, msAgo }) => [
@@ -111,7 +114,8 @@ testCombinations(
       { phase: "Succeeded", ...failures[cause], ...(msAgo && { completionTime: ago(msAgo) }) },
     ]);
 
-    const inOrder = rightMsAgo === 3000 ? ends.toReversed() : ends;
+    // The ID decides between jobs that ended at the same time.
+    const inOrder = rightMsAgo === 3000 || (rightMsAgo === 2000 && leftId === "root") ? ends.toReversed() : ends;
     const first =
       inOrder.find(({ cause }) => cause === "a step" || cause === "its files") ??
       inOrder.find(({ cause }) => cause === "a stop");
@@ -161,7 +165,12 @@ testCombinations(
   },
 );
 
-const flags = { true: true, "${{ run.attempt == 1 }}": true, "${{ run.attempt == 2 }}": false, [invalid]: false };
+const flags: Record<string, boolean> = {
+  true: true,
+  "${{ run.attempt == 1 }}": true,
+  "${{ run.attempt == 2 }}": false,
+  [invalid]: false,
+};
 
 testCombinations(
   "the outputs of a job, and whether its failure is tolerated",
@@ -229,7 +238,7 @@ testCombinations(
 
 testCombinations(
   "the instances of a matrix that is computed",
-  { list: ["[]", "[2, 3]", "[1, 2, 3]", "{}"], allowEmpty: booleans, wasRetried: booleans, isGithub: booleans },
+  { list: ["[]", "[2, 3]", "[1, 2, 3]", "{}", "{"], allowEmpty: booleans, wasRetried: booleans, isGithub: booleans },
   ({ list, allowEmpty, wasRetried, isGithub }) => {
     if (isGithub && allowEmpty) return undefined;
     const matrix = { n: `\${{ fromJSON('${list}') }}` };
@@ -242,7 +251,8 @@ testCombinations(
       attempts: [{ number: 1, phase: "Failed" as const }],
     }));
 
-    const values: number[] | undefined = list === "{}" || (list === "[]" && !allowEmpty) ? undefined : JSON.parse(list);
+    const values: number[] | undefined =
+      list.startsWith("{") || (list === "[]" && !allowEmpty) ? undefined : JSON.parse(list);
     const advice = list === "[]" && !isGithub ? "set strategy.allow-empty" : "matrix";
     return {
       statechart: "job-matrix",
@@ -278,3 +288,21 @@ testCombinations("matrices that together have too many steps", { instances: [144
     reports: { CANNOT_START: instances > 144 && cannotStart("StatusTooLarge", "40001 steps in total") },
   };
 });
+
+testCombinations(
+  "outputs that no longer fit after the job's own changes in this reconcile",
+  { wasListed: booleans, spareBytes: [-1, 0] },
+  ({ wasListed, spareBytes }) => {
+    const status = finished("Succeeded", { x: "1".repeat(100) });
+    const before = wasListed ? finished("Succeeded") : undefined;
+    const outputs = { y: "<2>" };
+    const growth = JSON.stringify(status).length - (before ? JSON.stringify(before).length : 0);
+    // The API server stores `<` and `>` as six bytes each.
+    const bytesLeft = growth + JSON.stringify(outputs).length + 10 + spareBytes;
+    return {
+      status,
+      objects: { plan: planWith({ ...plain, outputs }), before, bytesLeft },
+      reports: { STEPS_FINISHED: spareBytes < 0 ? cannotStart("OutputsTooLarge", "size limit") : { outputs, now } },
+    };
+  },
+);
