@@ -23,6 +23,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   "node-project": () => import("./node-project.ts"),
   project: () => import("./project.ts"),
   "python-package": () => import("./python-package.ts"),
+  reuse: () => import("./reuse.ts"),
   scale: () => import("./scale.ts"),
   scheduler: () => import("./scheduler.ts"),
   snapshots: () => import("./snapshots.ts"),

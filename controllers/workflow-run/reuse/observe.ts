@@ -40,7 +40,7 @@ export function runsOf({ run, source, earlier }: ObservedState, status: Workflow
     return `${subject} has lost its saved Workflow, or is a GitHub workflow; start a run without reuse`;
 
   const { definition, compiled, inputs } = source;
-  const withStatus = { ...run, status: { phase: "Running" as const, ...status } };
+  const withStatus = { ...run, ...(run.status && { status: { ...run.status, ...status } }) };
   return { current: { run: withStatus, definition, plan: compiled.plan, inputs }, earlier: earlier.compiled };
 }
 

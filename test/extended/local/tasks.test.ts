@@ -89,10 +89,14 @@ test("task page e2b-program", async () => {
   );
 }, 600_000);
 
-test.each(["process-files", "batch-workflow", "python-project"])("task page %s", { timeout: 300_000 }, async (name) => {
-  await using shell = await openShell();
-  await shell.follow(await readTaskPage(name));
-});
+test.each(["process-files", "batch-workflow", "python-project", "continue-pipeline"])(
+  "task page %s",
+  { timeout: 300_000 },
+  async (name) => {
+    await using shell = await openShell();
+    await shell.follow(await readTaskPage(name));
+  },
+);
 
 test("task page github-workflow", async () => {
   const replacements = { "https://git.example.com/my-team/hello.git": await serveEmptyRepository() };
@@ -133,6 +137,7 @@ test("task page nightly-job, and a backfill whose successes are only in the arch
 test("every task page is tested here or on Kubernetes", async () => {
   const localPages = [
     "agent-sandbox",
+    "continue-pipeline",
     "deploy-function",
     "deploy-web-app",
     "e2b-program",

@@ -1,4 +1,5 @@
 import { stringify } from "yaml";
+import { apiVersion } from "#api/labels.ts";
 import { type BlockTest, save } from "../blocks.ts";
 import { apply, bashRuntime, expression, job, workflowRun } from "./manifests.ts";
 
@@ -13,6 +14,20 @@ function asStep(run: string): string {
 const githubWorkflow = { on: "push", jobs: { test: { "runs-on": "ubuntu-latest", steps: [{ run: "echo tested" }] } } };
 const githubProject = `mkdir -p project/.github/workflows; cd project
 ${save(".github/workflows/ci.yml", stringify(githubWorkflow))}git init -q; git add .; git commit -qm "Add CI"
+`;
+
+const salesJobs = { load: job({ run: "true" }), report: { needs: "load", ...job({ run: "bash report.sh" }) } };
+const sales = {
+  apiVersion,
+  kind: "Workflow",
+  metadata: { name: "sales" },
+  spec: { source: { path: "." }, jobs: salesJobs },
+};
+/** A run that has failed, and whose fix is both in the folder and deployed. */
+const failedSales = `mkdir sales; cd sales; ${save("workflow.yaml", stringify(sales))}
+  echo false > report.sh; krt workflow deploy -f workflow.yaml
+  krt workflow run sales --name sales-x7k2p --follow || true
+  echo 'echo fixed' > report.sh; krt workflow deploy -f workflow.yaml
 `;
 
 export const workflows: readonly BlockTest[] = [
@@ -41,6 +56,12 @@ export const workflows: readonly BlockTest[] = [
     script: (block) =>
       `awk '/^\`\`\`/ { n++; next } n == 1' docs/concepts/deploying-workflows.md > nightly.yaml\n${block}`,
     output: "...loading\nWorkflow nightly created",
+  },
+  {
+    page: "docs/concepts/reusing-results.md",
+    contains: "--reuse",
+    script: (block) => `${failedSales}${block}`,
+    output: "...| fixed\n...| fixed",
   },
   {
     page: "docs/reference/expressions.md",
