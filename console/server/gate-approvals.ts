@@ -1,8 +1,9 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Client } from "#kube/resource.ts";
+import { whyNotApprover } from "#machines/workflow-action/approval-rules.ts";
 import { userInfoOf } from "#sdk/cluster/user.ts";
 import { topLevelRun } from "#sdk/workflows/submitted-workflow.ts";
-import { authorsOf, whyNotApprover } from "#workflows/gates/approvers.ts";
+import { authorsOf } from "#workflows/gates/approvers.ts";
 import type { GateApproval } from "../protocol.ts";
 import { definitionOf } from "./planned-jobs.ts";
 

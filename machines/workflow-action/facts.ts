@@ -2,7 +2,6 @@
 
 import { reopensRun, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import type { Cause } from "#api/status/causes.ts";
 import type { ReusedArtifacts } from "./expired-artifacts.ts";
 import type { NeededArtifacts } from "./needed-artifacts.ts";
 import type { PartialJobs } from "./partial-jobs.ts";
@@ -59,20 +58,6 @@ export interface Resume extends Gates {
   readonly heldBy?: string | undefined;
   /** The descendants that wait for a separate Resume. */
   readonly waitingBelow: readonly string[];
-}
-
-export interface Denial extends Pick<Resume, "selector" | "suspended" | "now"> {
-  /** The number of matching gates that the user may approve. */
-  readonly approvable: number;
-  readonly message: string;
-}
-
-export interface GateOutputs {
-  /** For each matching gate, the size of its outputs, or the error in the supplied values. */
-  readonly gates: readonly ({ gate: string; bytes: number } | { message: string; causes: Cause[] })[];
-  /** How much the run's status can still grow. */
-  readonly freeBytes: number;
-  readonly now: number;
 }
 
 interface RetrySelector extends Subject {
@@ -132,21 +117,6 @@ export function whyNameTaken({ name, wantedUid, holder, now }: Archived): string
   return holder.restoredFrom === wantedUid
     ? `another Retry has already recreated WorkflowRun ${name} with UID ${holder.uid}; to retry it again, use that UID or only the name`
     : `a different WorkflowRun (UID ${holder.uid}) now has the name ${name}; retry the archived run after that run is deleted`;
-}
-
-/**
- * Returns the problem of the first gate that cannot be opened. A Resume opens either all of its gates or none of them.
- */
-export function outputsProblem({ gates, freeBytes }: GateOutputs): { message: string; causes?: Cause[] } | undefined {
-  let bytes = 0;
-  for (const gate of gates) {
-    if ("message" in gate) return gate;
-    bytes += gate.bytes;
-    if (bytes > freeBytes) {
-      return { message: `the outputs of gate ${gate.gate} would exceed the size limit of the WorkflowRun's status` };
-    }
-  }
-  return undefined;
 }
 
 export function unknownAction({ verb }: Request): string {

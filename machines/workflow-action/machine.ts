@@ -9,8 +9,10 @@ import type { StoredTypes } from "../lib/meta.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
+import { type Approvals, findDenial, whyDenied } from "./approval-rules.ts";
 import { findExpiredArtifact, type ReusedArtifacts } from "./expired-artifacts.ts";
 import * as facts from "./facts.ts";
+import { findOutputsProblem, type GateOutputs } from "./gate-outputs.ts";
 import { findMissingArtifact, type NeededArtifacts } from "./needed-artifacts.ts";
 import * as partial from "./partial-jobs.ts";
 import * as skip from "./skip-rules.ts";
@@ -56,10 +58,10 @@ export type WorkflowActionEvent =
   | ({ type: "STOP_REQUESTED" } & facts.Gates)
   /** The gates that a Resume selects, and whether the run is suspended. */
   | ({ type: "RESUME_REQUESTED" } & facts.Resume)
-  /** A Resume matches a gate that its user may not approve. */
-  | ({ type: "APPROVAL_DENIED" } & facts.Denial)
+  /** The user of a Resume, and the approvers of the gates that it matches. */
+  | ({ type: "APPROVERS_SEEN" } & Approvals)
   /** The outputs that a Resume would give its gates. */
-  | ({ type: "GATE_OUTPUTS_SEEN" } & facts.GateOutputs)
+  | ({ type: "GATE_OUTPUTS_SEEN" } & GateOutputs)
   /** The Workflow cannot use the inputs of a Retry. */
   | { type: "INPUTS_INVALID"; message: string; now: number }
   /** The jobs that a Retry would run again. */
@@ -162,11 +164,17 @@ export const workflowActionMachine = setup({
     selectorMatchesNoGate: (_, { selector, matching }: facts.Gates) => selector !== "" && matching.length === 0,
     /** The run is not suspended, and no gate is waiting. */
     nothingIsSuspended: (_, { suspended, waiting }: facts.Resume) => !suspended && waiting.length === 0,
-    /** The Resume has a selector, or it would neither continue the run nor open another gate. */
-    needsDeniedGate: (_, { selector, suspended, approvable }: facts.Denial) =>
-      selector !== "" || (!suspended && approvable === 0),
+    /**
+     * The user may not approve a matching gate, or the approval is late or for another request. Also, the Resume has a
+     * selector, or it would neither continue the run nor open another gate.
+     */
+    needsDeniedGate: (_, approvals: Approvals) => {
+      const { requests, selector, suspended } = approvals;
+      const denied = requests.filter((request) => whyDenied(request, approvals) !== undefined);
+      return denied.length > 0 && (selector !== "" || (!suspended && denied.length === requests.length));
+    },
     /** An output is missing, undeclared, not one of its options, or too large for the run's status. */
-    anOutputIsInvalid: (_, outputs: facts.GateOutputs) => facts.outputsProblem(outputs) !== undefined,
+    anOutputIsInvalid: (_, outputs: GateOutputs) => findOutputsProblem(outputs) !== undefined,
     /** No job would run, and no output of the run uses a changed input. */
     nothingWouldRerun: (_, { jobIds, changedInputs, outputsUseChangedInputs }: facts.Retry) =>
       jobIds.length === 0 && !(changedInputs.length > 0 && outputsUseChangedInputs),
@@ -330,17 +338,17 @@ export const workflowActionMachine = setup({
             meta: { writer: "controller", reason: "NothingToResume" },
           },
         ],
-        APPROVAL_DENIED: {
+        APPROVERS_SEEN: {
           guard: { type: "needsDeniedGate", params: ({ event }) => event },
           target: "Failed",
-          actions: write(ended, { status: "False", reason: "ApprovalDenied" }),
+          actions: reject<Approvals>("ApprovalDenied", findDenial),
           description: "The user may not approve the gate, so no gate opens.",
           meta: { writer: "controller", reason: "ApprovalDenied" },
         },
         GATE_OUTPUTS_SEEN: {
           guard: { type: "anOutputIsInvalid", params: ({ event }) => event },
           target: "Failed",
-          actions: reject("InvalidOutputParameters", facts.outputsProblem),
+          actions: reject("InvalidOutputParameters", findOutputsProblem),
           description: "A gate cannot accept its outputs, so no gate opens.",
           meta: { writer: "controller", reason: "InvalidOutputParameters" },
         },

@@ -1,12 +1,11 @@
-/** The rules for who may approve a gate. */
+/** Validates the approvers of a gate, and finds the users that `excludeSubmitter` excludes. */
 
 import type { Approvers } from "#api/kinds/job.ts";
-import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { unknownUser } from "#api/kubernetes/identity.ts";
 import { annotations } from "#api/labels.ts";
 import { invalid } from "#api/validation/rule.ts";
-import { type FieldError, listOf, under } from "../compile/field-error.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
 import { membersOf } from "../compile/written-values.ts";
 
 /** Rejects keys without a value, which a template leaves behind if its variable is missing. */
@@ -48,23 +47,4 @@ export function authorsOf(run: WorkflowRun, root: WorkflowRun = run): readonly s
   const submitter = root.metadata.annotations?.[annotations.submitter] || unknownUser;
   const authors = [submitter, ...(root.status?.inputsChangedBy ?? [])];
   return rootUid === root.metadata.uid && !authors.includes(unknownUser) ? authors : undefined;
-}
-
-/** Returns why a user may not approve a gate, or undefined if the user may approve it. */
-export function whyNotApprover(
-  { users = [], groups = [], excludeSubmitter }: Approvers,
-  requester: WorkflowActionSpec["requester"],
-  authors: readonly string[] | undefined,
-): string | undefined {
-  if (requester === undefined)
-    return "the WorkflowAction has no verified user in spec.requester; try again when the webhook is available";
-  const { username } = requester;
-  const names = [...users.map((user) => `user ${user}`), ...groups.map((group) => `group ${group}`)];
-  const isNamed = users.includes(username) || groups.some((group) => requester.groups?.includes(group));
-  if (names.length > 0 && !isNamed) return `${username} is not an approver; the gate accepts only ${listOf(names)}`;
-  if (!excludeSubmitter) return undefined;
-  if (authors === undefined) return "it is not known who submitted the run or changed its inputs; start a new run";
-  return authors.includes(username)
-    ? `${username} submitted the run or changed its inputs; ask another user`
-    : undefined;
 }

@@ -117,7 +117,7 @@ function addDependentsAndUndone(plan: WorkflowPlan, jobs: Jobs, values: RunValue
  * again.
  */
 function addStoppedApprovals(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice, set: Map<string, Rerun>): void {
-  const earlier = new Set([...set.keys()].flatMap((id) => plan.jobs.get(id)?.ancestors ?? []));
+  const earlier = new Set(plan.jobs.values().flatMap(({ id, ancestors }) => (set.has(id) ? ancestors : [])));
   const gates = [
     ...plan.jobs
       .values()

@@ -68,6 +68,6 @@ const staysSkipped = (job: JobPlan, jobs: Jobs): boolean =>
 /** The instances that fail-fast cancelled run again, and the matrix then combines all of its instances again. */
 const instancesOf = (jobs: Jobs, id: string): RerunInstance[] =>
   instanceKeys(jobs, id).map((from) => {
-    const { matrix, reason } = memberOf(jobs, from) ?? {};
-    return { values: { ...matrix }, from, runs: reason === "InstanceFailed" };
+    const instance = memberOf(jobs, from);
+    return { values: { ...instance?.matrix }, from, runs: instance?.reason === "InstanceFailed" };
   });

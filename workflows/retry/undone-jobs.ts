@@ -36,7 +36,7 @@ export function neededAgain(cleanup: JobPlan, { plan, jobs, values, set, skipped
   // A rollback does not run after a success, so the work that it has reversed is part of the run's result.
   const isRollback = !wouldRun(cleanup, jobs, values, (id) => (set.has(id) ? "Succeeded" : undefined));
   const between = cleanup.ancestors.filter((id) => set.has(id) && !skipped?.has(id));
-  const needed = new Set(between.flatMap((id) => plan.jobs.get(id)?.ancestors ?? []));
+  const needed = new Set(plan.jobs.values().flatMap(({ id, ancestors }) => (between.includes(id) ? ancestors : [])));
   return cleanup.ancestors
     .filter((id) => isRollback || needed.has(id))
     .filter((id) => hasRun(memberOf(jobs, id)) && hasRunAfter(cleanup, id, jobs));

@@ -12,7 +12,6 @@ import { createWorkflowSchedule } from "#controllers/workflow-schedule/controlle
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { addToActionHistory } from "#machines/workflow-run/action-history.ts";
 import { ActionFixture, namespace } from "#test/support/action-fixture.ts";
-import { whyDenied } from "./gates.ts";
 
 let fixture: ActionFixture;
 beforeEach(async () => {
@@ -221,17 +220,6 @@ test.each([{}, { excludeSubmitter: false }, { users: ["${{ inputs.user }}"] }])(
     });
   },
 );
-
-test("the creation time of an approval decides whether it is late", () => {
-  const node = { name: "a/ask", job: "a", step: "ask", displayName: "ask", phase: "Suspended", type: "Gate" };
-  const work = { kind: "gate", approvers, outputs: new Map() } as const;
-  const waiting = { jobId: "a", index: 0, node, work, deadline: "2026-01-01T00:00:10.500000Z" };
-  const spec = { workflowRef: { name: "ci" }, action: "Resume", ...by("bo") };
-  const createdAt = (creationTimestamp: string) =>
-    whyDenied(waiting, { metadata: { name: "r", uid: "r", creationTimestamp }, spec }, ["ann"]);
-  expect(createdAt("2026-01-01T00:00:10Z")).toBeUndefined();
-  expect(createdAt("2026-01-01T00:00:11Z")).toContain("its deadline has passed");
-});
 
 test("no user is forgotten when too many users have changed inputs", () => {
   const users = Array.from({ length: maxInputAuthors + 2 }, (_, index) => `user-${index}`);

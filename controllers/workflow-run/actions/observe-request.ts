@@ -2,12 +2,13 @@ import { batchEntry } from "#api/batches/children.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { LastAttempt } from "#machines/workflow-action/facts.ts";
 import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
-import { gateOutputs } from "#workflows/gates/outputs.ts";
+import { gateValues, valuesByName } from "#workflows/gates/outputs.ts";
 import { outputsUseInputs } from "#workflows/inputs/input-use.ts";
 import { neededArtifacts } from "#workflows/retry/retry-artifacts.ts";
 import { ownerOf } from "../run/family.ts";
 import { bytesOf, freeBytes, freeBytesForInputs } from "../status/budget.ts";
 import type { AttemptContext } from "./attempt.ts";
+import { approvalRequestOf } from "./gates.ts";
 import { passedGates, selectedJobs, suppliedOutputs } from "./observe-skip.ts";
 import type { ActionRequest } from "./request.ts";
 import { reusedArtifactFacts } from "./reused-artifacts.ts";
@@ -37,20 +38,18 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
       waitingBelow: request.waitingBelow?.() ?? [],
     };
   },
-  APPROVAL_DENIED({ action, snapshot, selector, approvable, denial, now }) {
-    if (action.spec.action !== "Resume" || denial === undefined) return undefined;
+  APPROVERS_SEEN({ action, snapshot, selector, matching, approval, now }) {
+    if (action.spec.action !== "Resume" || matching.length === 0) return undefined;
     const suspended = snapshot.context.status.suspended === true;
-    return { selector, suspended, approvable: approvable.length, message: denial, now };
+    return { ...approval, requests: matching.map(approvalRequestOf), selector, suspended, now };
   },
   GATE_OUTPUTS_SEEN({ action, approvable, supplied, snapshot, now }) {
     if (action.spec.action !== "Resume" || approvable.length === 0) return undefined;
-    const results = approvable.map(({ node, work }) => {
-      const result = gateOutputs(node.name, work.outputs, supplied);
-      return result.ok
-        ? { gate: node.name, bytes: bytesOf(result.outputs) }
-        : { message: result.message, causes: result.causes };
+    const values = approvable.map(({ node, work }) => {
+      const outputs = gateValues(work.outputs, supplied);
+      return { gate: node.name, outputs, bytes: bytesOf(valuesByName(outputs)) };
     });
-    return { gates: results, freeBytes: freeBytes(snapshot.context.status), now };
+    return { gates: values, supplied: Object.keys(supplied), freeBytes: freeBytes(snapshot.context.status), now };
   },
   INPUTS_INVALID(request) {
     const result = request.retryResult();

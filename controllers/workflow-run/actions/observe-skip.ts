@@ -35,8 +35,9 @@ function afterRepeat(job: JobPlan, { repeated, attempt }: SkipResult): AfterRepe
       if (repeated.has(id)) return "Failed";
       return set.has(id) ? "Skipped" : undefined;
     });
-  const unguarded = job.dependents
-    .flatMap((id) => plan.jobs.get(id) ?? [])
+  const unguarded = plan.jobs
+    .values()
+    .filter(({ needs }) => needs.includes(job.id))
     .find((dependent) => runsIfJobIs("Succeeded", dependent) && !runsIfJobIs("Skipped", dependent));
   const reopenedNeeds = job.needs.filter((id) => set.has(id));
   return {

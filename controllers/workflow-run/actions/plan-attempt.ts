@@ -27,7 +27,7 @@ export function planRetry(
   family: FamilyContext,
 ): RetryResult {
   const { restartSuccessful = false, inputs = {} } = options;
-  const { jobs = {} } = run.status ?? {};
+  const jobs = run.status?.jobs ?? {};
   const override = overrideInputs(plan.inputs, run, inputs, "spec.retry.inputs");
   if (!override.ok) return { ok: false, message: formatErrors(override.errors) };
   const { changed, given } = override;

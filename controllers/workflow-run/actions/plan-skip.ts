@@ -32,8 +32,9 @@ export function planSkip(
   family: FamilyContext,
 ): SkipResult {
   const { rootAttempt: attempt, now } = family;
-  const { outputParameters: outputs = {}, message: why } = action.spec.skip ?? {};
-  const { jobs = {} } = run.status ?? {};
+  const outputs = action.spec.skip?.outputParameters ?? {};
+  const why = action.spec.skip?.message;
+  const jobs = run.status?.jobs ?? {};
   const members = membersOf(plan, jobs);
   // An instance that fail-fast cancelled has not had its chance, so it runs again instead.
   const selected = members

@@ -78,11 +78,9 @@ function reopenMatrix(
   const group: JobStatus = { ...rest, ...formerInstances(old.former, left) };
   if (rerun === "all") return { [id]: group };
   const reopenInstance = ({ values, from, runs }: RerunInstance): JobStatus => {
-    const instance = from === undefined ? undefined : memberOf(jobs, from);
-    if (instance === undefined) return newInstance(group, values);
-    return runs
-      ? reopenJob(job, instance, { runAttempt, matrixAttempt: highest + 1, ...keptBy?.(from ?? "") })
-      : instance;
+    const instance = from && memberOf(jobs, from);
+    if (!from || !instance) return newInstance(group, values);
+    return runs ? reopenJob(job, instance, { runAttempt, matrixAttempt: highest + 1, ...keptBy?.(from) }) : instance;
   };
   const placed = rerun.map((each, index) => [instanceKey(id, index), reopenInstance(each)] as const);
   const former = remainingFormerInstances(group.former ?? [], rerun);

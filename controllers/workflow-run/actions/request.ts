@@ -1,14 +1,16 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { ActionHistoryEntry, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
+import { type Approval, whyDenied } from "#machines/workflow-action/approval-rules.ts";
 import { type WorkflowRunSnapshot, workflowRunStatus } from "#machines/workflow-run/machine.ts";
+import { parseTime } from "#util/time.ts";
 import { authorsOf } from "#workflows/gates/approvers.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { matchesNode, parseNodeFieldSelector } from "#workflows/runs/node-field-selector.ts";
 import { allOwned, type EarlierWork, planIn, type RunContext } from "../run/context.ts";
 import { outputsSoFar } from "../run/observers.ts";
 import { nextNumber } from "./attempt.ts";
-import { type ActiveGate, activeGates, whyDenied } from "./gates.ts";
+import { type ActiveGate, activeGates, approvalRequestOf } from "./gates.ts";
 import { planRetry, type RetryResult } from "./plan-attempt.ts";
 import { planSkip, type SkipResult } from "./plan-skip.ts";
 
@@ -59,12 +61,11 @@ export interface ActionRequest extends ActionTarget {
   readonly waiting: readonly ActiveGate[];
   /** Without a selector, every waiting gate matches. */
   readonly matching: readonly ActiveGate[];
-  /** The matching gates that the action's user may approve. */
+  readonly approval: Approval;
+  /** The matching gates that the statechart's rules let the action's user approve. */
   readonly approvable: readonly ActiveGate[];
-  /** Why the user may not approve the first of the other matching gates. */
-  readonly denial: string | undefined;
   /** The values for the outputs of the matching gates. */
-  readonly supplied: Readonly<Record<string, string>> | undefined;
+  readonly supplied: Readonly<Record<string, string>>;
   /** Plans a Retry on first use. Returns undefined for other actions, and if the graph or the selector is unusable. */
   retryResult(): RetryResult | undefined;
   /** Present for a Skip, unless the graph or the selector is unusable. */
@@ -80,7 +81,12 @@ export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot
   const matching = waiting.filter(
     ({ node }) => parsed === undefined || (parsed.ok && matchesNode(parsed.selector, node)),
   );
-  const denials = matching.map((gate) => whyDenied(gate, action, authorsOf(run, target.root)));
+  const approval = {
+    requester: action.spec.requester,
+    createdAt: parseTime(action.metadata.creationTimestamp),
+    reviewed: resume?.requests,
+    authors: authorsOf(run, target.root),
+  };
   const current = { ...run, status: workflowRunStatus(snapshot) };
   const next = { ...target, rootAttempt: nextNumber(current) };
   let planned: RetryResult | undefined;
@@ -92,9 +98,9 @@ export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot
     parsed,
     waiting,
     matching,
-    approvable: matching.filter((_, index) => denials[index] === undefined),
-    denial: denials.find((denial) => denial !== undefined),
-    supplied: parsed && resume?.outputParameters,
+    approval,
+    approvable: matching.filter((gate) => whyDenied(approvalRequestOf(gate), approval) === undefined),
+    supplied: (parsed && resume?.outputParameters) ?? {},
     skipResult:
       verb === "Skip" && plan && parsed?.ok ? planSkip(current, plan, action, parsed.selector, next) : undefined,
     retryResult() {

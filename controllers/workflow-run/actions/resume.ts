@@ -1,7 +1,8 @@
 import { step } from "#machines/lib/settle.ts";
+import { findDenial } from "#machines/workflow-action/approval-rules.ts";
 import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
-import { gateOutputs } from "#workflows/gates/outputs.ts";
-import { sendToGates } from "./gates.ts";
+import { gateValues, valuesByName } from "#workflows/gates/outputs.ts";
+import { approvalRequestOf, sendToGates } from "./gates.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 
 /**
@@ -9,13 +10,14 @@ import type { ActionRequest, Applied } from "./request.ts";
  * open, and a suspended run stays suspended.
  */
 export function resume(request: ActionRequest): Applied {
-  const { run, selector, approvable: gates, denial, heldBy, now } = request;
+  const { run, selector, matching, approval, approvable: gates, heldBy, now } = request;
   const opened = gates.length === 0 ? request.snapshot : openGates(request);
   const resumed = selector === "" ? step(workflowRunMachine, opened, { type: "RESUME", now }) : undefined;
   const { snapshot, taken } = resumed?.changed ? resumed : { snapshot: opened, taken: [] };
   const result = resumed?.changed
     ? `WorkflowRun ${run.metadata.name} ${describeResume(snapshot, heldBy)}`
     : `resumed ${gates.map(({ node }) => node.name).join(", ")}`;
+  const denial = findDenial({ ...approval, requests: matching.map(approvalRequestOf) });
   return { snapshot, taken, gates, message: denial === undefined ? result : `${result}; ${denial}` };
 }
 
@@ -27,9 +29,8 @@ function describeResume({ value }: WorkflowRunSnapshot, heldBy: string | undefin
 function openGates({ action, snapshot, approvable, supplied, now }: ActionRequest): WorkflowRunSnapshot {
   const user = action.spec.requester?.username;
   const events = approvable.map((gate) => {
-    const result = gateOutputs(gate.node.name, gate.work.outputs, supplied);
-    if (!result.ok) throw new Error(`the workflow-action statechart accepted invalid outputs: ${result.message}`);
-    return { gate, event: { type: "RESUME", outputs: result.outputs, ...(user && { user }), now } as const };
+    const outputs = valuesByName(gateValues(gate.work.outputs, supplied));
+    return { gate, event: { type: "RESUME", outputs, ...(user && { user }), now } as const };
   });
   return sendToGates(snapshot, events);
 }

@@ -39,7 +39,10 @@ function* reusedIn(attempt: AttemptPlan, lifetime: ArtifactLifetime): Generator<
 }
 
 /** Returns the artifacts of a job that the next attempt does not produce again. */
-function keptArtifacts(attempt: AttemptPlan, { producer, seesCalledRuns }: ArtifactUse): ArtifactRef[] {
+function keptArtifacts(
+  attempt: AttemptPlan,
+  { producer, seesCalledRuns }: Omit<ArtifactUse, "matches">,
+): ArtifactRef[] {
   const { context, nextJobs, keptCalls, keptSteps } = attempt;
   const { jobs, calledRuns = [] } = context;
   const ids = new Set([producer, ...instanceKeys(jobs, producer), ...instanceKeys(nextJobs, producer)]);
@@ -60,9 +63,7 @@ function keptByCall(child: AttemptPlan, seesCalledRuns: boolean): ArtifactRef[] 
     return keptArtifacts(child, use).flatMap((ref) => (use.matches(ref.name) ? { ...ref, name } : []));
   });
   if (!seesCalledRuns) return returned;
-  const candidates = [...jobs.keys()].flatMap((producer) =>
-    keptArtifacts(child, { producer, seesCalledRuns, matches: () => true }),
-  );
+  const candidates = [...jobs.keys()].flatMap((producer) => keptArtifacts(child, { producer, seesCalledRuns }));
   return [...returned, ...candidates];
 }
 

@@ -35,9 +35,9 @@ function isNowEmpty(job: JobPlan, { jobs, values, changedInputs }: AttemptContex
 /** Yields the jobs and instances in the retry set that did not succeed and will start again. */
 export function* unsuccessfulJobs(context: AttemptContext): Generator<UnsuccessfulJob> {
   const { plan, jobs, set, values } = context;
-  for (const [name, rerun] of set) {
-    const job = plan.jobs.get(name);
-    if (job === undefined) continue;
+  for (const [name, job] of plan.jobs) {
+    const rerun = set.get(name);
+    if (rerun === undefined) continue;
     const reopenedAncestor = [...job.needs, ...job.ancestors].find((need) => set.has(need));
     if (reopenedAncestor === undefined && (isNowExcluded(job, jobs, values) || isNowEmpty(job, context))) continue;
     const reopenedNeed = reopenedAncestor ?? (dependsOnNewCommit(job, context) ? sourceJobId : undefined);

@@ -179,7 +179,7 @@ export const workflowActionArrangements = arranged<WorkflowActionFixture, Workfl
     SELECTOR_INVALID: reconcile,
     STOP_REQUESTED: reconcile,
     RESUME_REQUESTED: reconcile,
-    APPROVAL_DENIED: reconcile,
+    APPROVERS_SEEN: reconcile,
     GATE_OUTPUTS_SEEN: reconcile,
     INPUTS_INVALID: reconcile,
     RETRY_PLANNED: reconcile,

@@ -1,3 +1,4 @@
+import type { Approval, ApprovalRequest } from "#machines/workflow-action/approval-rules.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import type { NeededArtifact } from "#machines/workflow-action/needed-artifacts.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
@@ -15,6 +16,18 @@ function canContinue({ steps, call, ...job }: PartialJob, ignoreCleanup: boolean
   if (steps?.attemptUse.finishedStep && steps.attemptUse.isUsedLater) return false;
   if (call) return call.hasResults && !call.hasMoved && !call.passesRunAttempt;
   return steps?.workspace?.phase === "Bound" && !(steps.hasServices || steps.conditionalStep);
+}
+
+function mayOpen({ request, approvers, deadline }: ApprovalRequest, approval: Approval): boolean {
+  const { reviewed = [request], requester, createdAt, authors } = approval;
+  if (!reviewed.includes(request)) return false;
+  if (!approvers) return true;
+  if (!requester || (deadline && createdAt && createdAt > deadline)) return false;
+  if (approvers.excludeSubmitter && authors?.includes(requester.username) !== false) return false;
+
+  const { users, groups } = approvers;
+  const isInGroup = requester.groups?.some((group) => groups?.includes(group));
+  return Boolean(!(users || groups) || users?.includes(requester.username) || isInGroup);
 }
 
 /** For each event, in priority order, the reason that the action gets, or false if the event is ignored. */
@@ -43,11 +56,19 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
   STOP_REQUESTED: ({ selector, matching }) => selector !== "" && !matching[0] && "NothingToStop",
   RESUME_REQUESTED: ({ selector, matching, suspended }) =>
     !(matching[0] || (suspended && !selector)) && "NothingToResume",
-  APPROVAL_DENIED: ({ selector, suspended, approvable }) =>
-    !(!selector && (suspended || approvable > 0)) && "ApprovalDenied",
-  GATE_OUTPUTS_SEEN: ({ gates, freeBytes }) =>
-    gates.reduce((sum, gate) => sum + ("bytes" in gate ? gate.bytes : Number.POSITIVE_INFINITY), 0) > freeBytes &&
-    "InvalidOutputParameters",
+  APPROVERS_SEEN(event) {
+    const opens = event.requests.map((request) => mayOpen(request, event));
+    const isUseful = event.selector ? !opens.includes(false) : event.suspended || opens.includes(true);
+    return !isUseful && "ApprovalDenied";
+  },
+  GATE_OUTPUTS_SEEN({ gates, supplied, freeBytes }) {
+    const areValid = gates.every(
+      ({ outputs }) =>
+        supplied.every((name) => outputs.some((output) => output.name === name)) &&
+        outputs.every(({ value, options }) => value !== undefined && (options ?? [value]).includes(value)),
+    );
+    return !(areValid && gates.reduce((sum, { bytes }) => sum + bytes, 0) <= freeBytes) && "InvalidOutputParameters";
+  },
   INPUTS_INVALID: () => "InvalidInputs",
   RETRY_PLANNED({
     jobIds,

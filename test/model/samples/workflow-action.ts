@@ -1,3 +1,4 @@
+import type { Approvers } from "#api/kinds/job.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import { at, type Samples, type Walk } from "./samples.ts";
 
@@ -115,16 +116,14 @@ export const skip = {
   outputs: { names: [], characters: 0, maxCharacters: 65_536, bytes: 2 },
   freeBytes: 100,
 } as const;
-export const outputs = {
-  type: "GATE_OUTPUTS_SEEN",
-  gates: [
-    { gate: "a/ask", bytes: 4 },
-    { gate: "b/ask", bytes: 6 },
-  ],
-  freeBytes: 10,
-  now,
-} as const;
-export const denial = { type: "APPROVAL_DENIED", selector: "", suspended: false, approvable: 0, message, now } as const;
+const ok = { name: "ok", value: "yes" };
+const openGate = { gate: "a/ask", outputs: [ok], bytes: 12 };
+export const outputs = { type: "GATE_OUTPUTS_SEEN", gates: [openGate], supplied: [], freeBytes: 12, now } as const;
+const unrestricted = { gate: "a/ask", request: "first" };
+const restricted = (approvers: Approvers) => ({ ...unrestricted, approvers, deadline: now });
+const forOthers = restricted({ users: ["bo"], groups: ["admins"] });
+export const approval = { type: "APPROVERS_SEEN", selector: "", suspended: false, requests: [], now } as const;
+const byAnn = { ...approval, requester: { username: "ann", groups: ["release"] }, createdAt: now, authors: ["cy"] };
 export const oneOutput = { ...skip.outputs, names: ["no"], characters: 3, bytes: 10 };
 const declaring = { ...skip, selected: [{ ...selectedJob("a"), declaredOutputs: ["no"] }], outputs: oneOutput };
 const changed = { ...rerun, changedInputs: ["region"] };
@@ -172,13 +171,26 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...resume, suspended: true, selector },
     { ...resume, selector, ...oneGate },
   ],
-  APPROVAL_DENIED: [
-    denial,
-    { ...denial, suspended: true },
-    { ...denial, approvable: 1 },
-    { ...denial, approvable: 1, selector },
+  APPROVERS_SEEN: [
+    { ...approval, requests: [unrestricted] },
+    ...[["first"], ["second"]].map((reviewed) => ({ ...approval, requests: [unrestricted], reviewed })),
+    ...[{ users: ["bo", "ann"] }, { groups: ["admins", "release"] }, { excludeSubmitter: true }].flatMap((approvers) =>
+      [{}, { requester: undefined }, { createdAt: now + 1 }, { authors: ["cy", "ann"] }, { authors: undefined }].map(
+        (change) => ({ ...byAnn, requests: [restricted(approvers)], ...change }),
+      ),
+    ),
+    ...[[forOthers], [unrestricted, forOthers]].flatMap((requests) =>
+      [{}, { suspended: true }, { selector }].map((change) => ({ ...byAnn, requests, ...change })),
+    ),
   ],
-  GATE_OUTPUTS_SEEN: [outputs, { ...outputs, freeBytes: 9 }, { ...outputs, gates: [{ message, causes: [] }] }],
+  GATE_OUTPUTS_SEEN: [
+    ...[23, 24].map((freeBytes) => ({ ...outputs, gates: [openGate, openGate], freeBytes })),
+    ...[["ok"], ["ok", "other"]].map((supplied) => ({ ...outputs, supplied })),
+    ...[{ value: undefined }, { options: ["no"] }, { options: ["no", "yes"] }].map((change) => ({
+      ...outputs,
+      gates: [{ ...openGate, outputs: [ok, { ...ok, name: "sure", ...change }] }],
+    })),
+  ],
   INPUTS_INVALID: [{ type: "INPUTS_INVALID", message, now }],
   RETRY_PLANNED: [
     { ...rerun, freeBytes: 9 },

@@ -3,7 +3,6 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { causes } from "#api/status/causes.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import type { Skip } from "#machines/workflow-action/skip-rules.ts";
@@ -11,8 +10,8 @@ import { timestamp } from "#util/time.ts";
 import { artifact as storedArtifact } from "../samples/samples.ts";
 import {
   afterRepeat,
+  approval,
   artifact,
-  denial,
   oneOutput,
   outputs,
   partialJob,
@@ -87,6 +86,7 @@ const atGate: WorkflowRunStatus = {
 };
 const waiting = ["a/ask"];
 const requester = { username: "ann" };
+const requests = [{ gate: "a/ask", request: "name=a/ask,startTime=", approvers: { users: ["ann"] } }];
 const notApprover = "gate a/ask was not approved: bo is not an approver; the gate accepts only user ann";
 const noJobs = { ...rerun, jobIds: [] };
 const newRegion = { ...rerun, changedInputs: ["region"], outputsUseChangedInputs: true };
@@ -245,17 +245,14 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
   "a Resume of a gate": {
     status: atGate,
     spec: { action: "Resume", requester },
-    reports: [
-      { ...resume, waiting, matching: waiting },
-      { ...outputs, gates: [{ gate: "a/ask", bytes: 12 }], freeBytes: 12 },
-    ],
+    reports: [{ ...resume, waiting, matching: waiting }, { ...approval, requests, requester }, outputs],
   },
   "a Resume by a user who is not an approver": {
     status: atGate,
     spec: { action: "Resume", requester: { username: "bo" } },
     reports: [
       { ...resume, waiting, matching: waiting },
-      { ...denial, message: notApprover },
+      { ...approval, requests, requester: { username: "bo" } },
     ],
     rejection: notApprover,
   },
@@ -276,7 +273,8 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     spec: { action: "Resume", resume: { nodeFieldSelector: "job=a", outputParameters: { no: "1" } }, requester },
     reports: [
       { ...resume, selector: "job=a", waiting, matching: waiting },
-      { ...outputs, gates: [{ message: unknownOutput, ...causes({ Gate: "a/ask" }) }] },
+      { ...approval, selector: "job=a", requests, requester },
+      { ...outputs, supplied: ["no"] },
     ],
     rejection: unknownOutput,
   },
@@ -318,6 +316,15 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     lostWorkflow: true,
     spec: { action: "Retry" },
     reports: [{ ...retry, hasJobs: false, hasWorkflow: false }],
+    rejection: "WorkflowRun ci never started; create a new WorkflowRun",
+  },
+  "a Retry of a run that was stopped before its jobs were planned": {
+    status: { phase: "Failed", reason: "Stopped" },
+    spec: { action: "Retry", retry: { nodeFieldSelector: "job=a" } },
+    reports: [
+      { ...retry, selector: "job=a", hasJobs: false },
+      { ...rerun, selector: "job=a" },
+    ],
     rejection: "WorkflowRun ci never started; create a new WorkflowRun",
   },
   "a Retry without the saved Workflow": {
