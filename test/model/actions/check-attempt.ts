@@ -38,6 +38,7 @@ export function* generateCases(seed: number): Generator<AttemptCase> {
     const changedTemplates = random.some(["Workflow flow", "Action deploy"], 0.15);
 
     const requests = Array.from({ length: requestsPerRun }, () => generateRequest(random, finished));
+    requests.push(...(finished.shape?.requests ?? []));
     for (const request of new Map(requests.map((each) => [JSON.stringify(each), each])).values())
       yield { ...request, finished, objects, plan, changedTemplates, verdict: judge(finished, objects, request) };
   }
@@ -71,6 +72,9 @@ export function checkAttempt(testCase: AttemptCase): void {
   const status = workflowRunStatus(applied.snapshot);
   checkJobs(testCase, attempt, objects.run, plan, status);
   checkRun(attempt, status);
+  // The deprecated fields have applied to the last attempt, and must not apply again.
+  const { suspend, shutdown } = objects.run.spec;
+  expect([status.observedSpecSuspend, status.observedSpecShutdown]).toEqual([suspend, shutdown]);
   checkDescription(message, skip ? `continues without ${skippedIds(attempt)}` : "was restarted", testCase);
   expect([applied.isReopened, applied.taken.length, applied.history]).toEqual([
     true,
@@ -189,8 +193,28 @@ function checkJobs(
       now,
     } as unknown as RunContext;
     const reopened = required(retryWithCaller(context, restoreWorkflowRun(child.status)));
+    checkUnusualCall(context, required(jobs[id]), id);
     checkJobs(testCase, keptCall, child, childPlan, workflowRunStatus(reopened.snapshot));
   }
+}
+
+/** A child run waits for its caller and its definition, and begins only one attempt for each Retry. */
+function checkUnusualCall(context: RunContext, waitingCaller: JobStatus, id: string): void {
+  const { run, parent } = context;
+  const finished = restoreWorkflowRun(run.status);
+  const withWaitingCaller = {
+    ...required(parent),
+    status: { phase: "Running", jobs: { [id]: waitingCaller } },
+  } as const;
+  expect([
+    retryWithCaller({ ...context, parent: withWaitingCaller }, finished),
+    retryWithCaller({ ...context, source: { kind: "unavailable", error: undefined } }, finished),
+    retryWithCaller(context, restoreWorkflowRun({ phase: "Running" })),
+  ]).toEqual([undefined, undefined, undefined]);
+
+  const lost = retryWithCaller({ ...context, source: { kind: "missing", workflow: "flow" } }, finished);
+  const { jobs, rootAttempt } = required(lost).snapshot.context.status;
+  expect([jobs === run.status?.jobs, rootAttempt]).toEqual([true, waitingCaller.opened?.call?.rootAttempt]);
 }
 
 const highestAttempt = (jobs: Record<string, JobStatus>, job: string): number =>
@@ -224,14 +248,15 @@ function expectedJob(
   const { fate, objects, keptSteps, keepsBatch, keptCall, matrix } = job;
   if (fate === "kept") return objects?.status;
   if (fate === "skipped") {
-    const [by, outputs] = [requester.username, skip?.outputParameters];
+    const [by, outputs] = [requester.username, skip?.outputParameters ?? {}];
+    const why = `skipped by ${by}${skip?.message ? `: ${skip.message}` : ""}`;
     return {
       phase: "Skipped",
       reason: "SkippedByUser",
       matrix,
       outputs,
       by,
-      why: `skipped by ${by}: ${skip?.message}`,
+      why,
     };
   }
 
@@ -260,7 +285,7 @@ function expectedJob(
     });
   return {
     phase: "Waiting",
-    attempt: (matrix || lastAttempt) && next,
+    attempt: (matrix || instances || lastAttempt) && next,
     opened,
     matrix,
     ...(keptSteps && {

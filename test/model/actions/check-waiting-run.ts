@@ -53,7 +53,7 @@ export function checkWaitingRun(given: WaitingRun): void {
     suspended: expected.suspended,
     shutdown: expected.shutdown,
     message: expected.message,
-    outputs: expected.hasEnded ? outputs : undefined,
+    outputs: expected.hasEnded && expected.shutdown === "Terminate" ? outputs : undefined,
     history: expected.history,
     changes: expected.history.length,
     isUnchanged: [expected.history.length === 0, expected.results.length === 0],
@@ -63,8 +63,9 @@ export function checkWaitingRun(given: WaitingRun): void {
   if (!expected.hasEnded) checkGates(given, expected, status.jobs ?? {});
 }
 
-function phaseOf({ shutdown, suspended, hasEnded }: ExpectedRun): string {
+function phaseOf({ shutdown, suspended, hasEnded, isPending }: ExpectedRun): string {
   if (shutdown) return hasEnded ? "Failed" : "Stopping";
+  if (isPending) return "Pending";
   return suspended ? "Suspended" : "Running";
 }
 

@@ -8,11 +8,13 @@ import { isUnfinished, type JobResult, type StoredRun } from "#test/workflows/in
 import { uniformTiming } from "#test/workflows/interpreter/timeline.ts";
 import type { Attempt } from "#test/workflows/scenario.ts";
 import { generateGraph } from "./graphs.ts";
+import { generateShape, type Shape } from "./shapes.ts";
 
 export interface FinishedRun {
   readonly program: Program;
   readonly stored: StoredRun;
   readonly phase: "Succeeded" | "Failed";
+  readonly shape?: Shape;
 }
 
 /** The options of a Retry or of a Skip. */
@@ -21,17 +23,18 @@ export type Request = Pick<Attempt, "retry" | "skip">;
 /** Returns the run after each of its attempts. */
 export function* generateFinishedRuns(seed: number): Generator<FinishedRun> {
   const random = new RandomStream(seed, "finished run");
-  const program = generateGraph(random);
+  const shape = generateShape(random, seed);
+  const { program, attempts: given } = shape ?? { program: generateGraph(random), attempts: [] };
 
   const attempts: Attempt[] = [];
   let request: Request = {};
-  while (attempts.length < 3) {
-    attempts.push({ ...request, ...generateUsers(random) });
+  while (attempts.length < (given.length || 3)) {
+    attempts.push(given[attempts.length] ?? { ...request, ...generateUsers(random) });
     const { outcomes, stored } = interpret({ program, attempts }, uniformTiming(new RandomStream(seed, "timing"), 0));
     const phase = outcomes.at(-1)?.phase;
     if (phase !== "Succeeded" && phase !== "Failed") return;
 
-    const run = { program, stored, phase } as const;
+    const run = { program, stored, phase, ...(shape && { shape }) } as const;
     request = generateRequest(random, run);
     yield run;
   }
@@ -64,7 +67,9 @@ export function generateRequest(random: RandomStream, { program, stored }: Finis
   }
 
   const retry = generateRetry(random, { all, failed, hasInputs: random.chance(0.4) });
-  const list = random.chance(0.15) && { inputs: { list: random.pick(["[]", "[2]", "[2,1]", "[3,1]", "[1,2,3]"]) } };
+  const list = random.chance(0.15) && {
+    inputs: { list: random.pick(["[]", "[2]", "[2,1]", "[3,1]", "[1,2,3]", "[1, 2]"]) },
+  };
   return { retry: { ...retry, ...list, ...(random.chance(0.15) && generateSelector(random, all)) } };
 }
 
@@ -77,6 +82,7 @@ function generateSelector(random: RandomStream, ids: readonly string[]): RetrySp
     `displayName=${id}`,
     `name=${id}/one`,
     "displayName==two",
+    `job=${id},startTime!=never`,
     "type=Gate",
     "type=Step,phase=Failed",
     "step=one,phase=Succeeded",

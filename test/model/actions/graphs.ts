@@ -23,10 +23,27 @@ interface GraphContext {
 const features = ["gates", "cleanup", "matrices", "calls", "batches", "downloads", "attempts", "conditions"] as const;
 type Feature = (typeof features)[number];
 
+/** The features whose rules depend on each other. */
+const themes: readonly (readonly Feature[])[] = [
+  ["gates"],
+  ["gates", "cleanup"],
+  ["gates", "calls"],
+  ["gates", "matrices", "conditions"],
+  ["cleanup"],
+  ["cleanup", "matrices", "batches"],
+  ["cleanup", "calls"],
+  ["downloads", "calls"],
+  ["downloads", "matrices"],
+  ["attempts", "conditions"],
+];
+
 const maxDepth = 2;
 
+/** Fails a job after its last step. */
+const missingOutput = { missing: embed("steps.first.outputs.missing") };
+
 export function generateGraph(random: RandomStream): Program {
-  const enabled = random.some(features, 0.45);
+  const enabled = [...random.pick(themes), ...random.some(features, 0.15)];
   const uses = (feature: Feature, probability: number) => enabled.includes(feature) && random.chance(probability);
   const context: GraphContext = { random, actions: {}, workflows: {}, uses };
 
@@ -46,7 +63,7 @@ function addWorkflow(context: GraphContext, depth: number): string {
   const producer = Object.keys(jobs).find((id) => jobs[id]?.steps && !jobs[id].strategy);
   const name = `flow${Object.keys(workflows).length}`;
   workflows[name] = {
-    inputs: declaredInputs,
+    inputs: { ...declaredInputs, ...(depth > 0 && { file: { type: "artifact" } }) },
     outputs: {
       value: { value: "done" },
       ...(producer && { result: { from: `jobs.${producer}.artifacts.file` } }),
@@ -63,16 +80,16 @@ function generateJob(context: GraphContext, earlier: WorkflowSpec, depth: number
   const isMatrix = uses("matrices", 0.4);
   const work =
     depth < maxDepth && uses("calls", 0.4 / (depth + 1))
-      ? generateCall(context, depth)
+      ? generateCall(context, depth, filesOf(context, earlier, needs))
       : uses("batches", 0.4)
-        ? generateBatch(context)
-        : generateStepsJob(context, earlier, needs, isMatrix);
+        ? generateBatch(context, filesOf(context, earlier, needs))
+        : generateStepsJob(context, earlier, needs, isMatrix, depth);
 
   return {
     ...(needs.length > 0 && { needs }),
     ...(needs.length > 0 && generateCondition(context, earlier, needs, isMatrix)),
     ...(isMatrix && generateStrategy(random)),
-    ...(random.chance(0.06) && { "continue-on-error": true }),
+    ...(random.chance(0.06) && { "continue-on-error": random.pick([true, embed("inputs.flag")]) }),
     ...work,
   };
 }
@@ -105,26 +122,42 @@ function generateCondition({ random, uses }: GraphContext, earlier: WorkflowSpec
 
 const generateStrategy = (random: RandomStream): JobSpec => ({
   strategy: {
-    matrix: { size: random.chance(0.5) ? embed("fromJSON(inputs.list)") : [1, 2, 3] },
+    matrix: {
+      size: random.chance(0.5) ? embed("fromJSON(inputs.list)") : [1, 2, random.pick([3, 3, embed("inputs.text")])],
+      ...(random.chance(0.2) && { exclude: [{ size: 3 }] }),
+    },
     "fail-fast": random.chance(0.4),
     ...(random.chance(0.3) && { "max-parallel": 1 }),
     ...(random.chance(0.5) && { "allow-empty": true }),
   },
 });
 
-function generateCall(context: GraphContext, depth: number): JobSpec {
+/** Returns at most one reference to a single file of the dependencies. */
+const filesOf = ({ uses }: GraphContext, { jobs }: WorkflowSpec, needs: readonly string[]): string[] =>
+  needs
+    .filter((need) => jobs[need]?.steps && !jobs[need].strategy && uses("downloads", 0.7))
+    .map((need) => `jobs.${need}.artifacts.file`)
+    .slice(0, 1);
+
+function generateCall(context: GraphContext, depth: number, [from]: readonly string[]): JobSpec {
   const text = context.uses("attempts", 0.3) ? "run.attempt" : context.random.pick(["'red'", "'red'", "inputs.text"]);
-  return { uses: addWorkflow(context, depth + 1), with: { text: embed(text) } };
+  return { uses: addWorkflow(context, depth + 1), with: { text: embed(text), ...(from && { file: { from } }) } };
 }
 
-const generateBatch = ({ random }: GraphContext): JobSpec => ({
+const generateBatch = ({ random }: GraphContext, [itemsFrom]: readonly string[]): JobSpec => ({
   "runs-on": "bash",
   // An item fails if it ends in 7.
-  batch: { run: "true", items: random.pick(["[1,7]", "[1,7]", "[1,2]"]) },
+  batch: { run: "true", ...(itemsFrom ? { itemsFrom } : { items: random.pick(["[1,7]", "[1,7]", "[1,2]"]) }) },
   ...(random.chance(0.2) && { env: { TEXT: embed("inputs.text") } }),
 });
 
-function generateStepsJob(context: GraphContext, earlier: WorkflowSpec, needs: string[], isMatrix: boolean): JobSpec {
+function generateStepsJob(
+  context: GraphContext,
+  earlier: WorkflowSpec,
+  needs: string[],
+  isMatrix: boolean,
+  depth: number,
+): JobSpec {
   const { random, uses } = context;
   const values = [
     ...random.some(["inputs.text"], 0.15),
@@ -133,6 +166,7 @@ function generateStepsJob(context: GraphContext, earlier: WorkflowSpec, needs: s
   ];
   const artifacts = needs
     .flatMap((need) => (uses("downloads", 0.7) ? downloadOf(context, need, required(earlier.jobs[need])) : []))
+    .concat(depth > 0 && uses("downloads", 0.2) ? [{ from: "inputs.file" }] : [])
     .map((download, index) => ({ ...download, path: `in${index}` }));
   const first = {
     id: "first",
@@ -146,10 +180,13 @@ function generateStepsJob(context: GraphContext, earlier: WorkflowSpec, needs: s
 
   const steps = generateSteps(context, isMatrix ? "matrix" : "job");
   if (uses("gates", 0.45)) steps.splice(random.int(0, steps.length), 0, generateGate(context));
-  if (uses("downloads", 0.15)) steps.push(generateDownloadAction(random));
+  if (uses("downloads", 0.25)) steps.push(generateDownloadAction(random));
   return {
     "runs-on": "bash",
-    outputs: { value: uses("attempts", 0.2) ? embed("run.attempt") : "built" },
+    outputs: {
+      value: uses("attempts", 0.2) ? embed("run.attempt") : "built",
+      ...(random.chance(0.04) && missingOutput),
+    },
     ...(uses("attempts", 0.1) && { env: { ATTEMPT: embed("run.attempt") } }),
     ...(random.chance(0.05) && { isolation: "Pod" }),
     ...(random.chance(0.05) && { timeout: "1500ms" }),

@@ -75,10 +75,10 @@ interface OwnedJob {
   readonly result: JobResult;
 }
 
-export function storeRun(random: RandomStream, { program, stored, phase }: FinishedRun): StoredObjects {
-  const lossRate = random.pick([0, 0, 0.5]);
-  const weights = { none: 5, expiry: 3, earlierExpiry: 1, deletedByUser: 1, deletedRuns: 1, archived: 1 };
-  const artifactLoss = random.weighted(weights);
+export function storeRun(random: RandomStream, { program, stored, phase, shape }: FinishedRun): StoredObjects {
+  const lossRate = shape ? 0 : random.pick([0, 0.2, 0.6]);
+  const weights = { none: 3, expiry: 3, earlierExpiry: 1, deletedByUser: 1, deletedRuns: 1, archived: 1 };
+  const artifactLoss = shape?.losesArtifacts ? "deletedByUser" : random.weighted(weights);
   const objects = { calledRuns: [], batches: [], jobWorkspaces: [], runUids: [], ofJob: new Map() };
   const context = { ...objects, random, program, artifactLoss, loses: () => random.chance(lossRate) };
 
@@ -87,7 +87,7 @@ export function storeRun(random: RandomStream, { program, stored, phase }: Finis
   const expiredArtifacts = [{ storedBefore: timestamp(start + 1), retentionSeconds: 600 }];
   const run = {
     metadata: { ...metadata, ...(deletion && { annotations: deletion }) },
-    spec,
+    spec: { ...spec, ...random.pick([{}, {}, { suspend: true }, { shutdown: "Stop" as const }]) },
     status: {
       ...status,
       ...(artifactLoss === "archived" && { restoredFrom: { uid: "old", originalUid: "old" } }),
@@ -112,7 +112,8 @@ function runObject(context: StoreContext, owner: Owner, spec: WorkflowRunSpec, p
     attempt,
     completionTime: timestamp(end),
     ...(git.commit && { commit: git.commit }),
-    inputs,
+    // The interpreter represents an artifact input by a string.
+    inputs: Object.fromEntries(Object.entries(inputs).filter(([input]) => input !== "file")),
     jobs: { ...(fetch && { source: fetch }), ...Object.fromEntries(jobs) } as Record<string, JobStatus>,
   };
   return { metadata: { name, namespace, uid: `uid-${name}` }, spec, status };
@@ -171,7 +172,8 @@ function historyOf({ workflow, history, jobs, attempts }: StoredRun, id: string,
   const results = [...history, jobs].map((each) => each.get(id));
   const timeOf = (index: number) => timestamp(start + index * 60_000 + Object.keys(workflow.jobs).indexOf(id) * 1000);
   const openedIn = results.indexOf(results.at(-1));
-  const attempt = attempts.get(id) ?? (result.steps ? 1 : undefined);
+  // A matrix gets an attempt number only when a Retry reopens it.
+  const attempt = result.instances && openedIn === 0 ? undefined : (attempts.get(id) ?? (result.steps && 1));
 
   const earlier = results.slice(0, openedIn).flatMap((each, index) => {
     if (each === undefined || results.indexOf(each) < index || result.matrix) return [];

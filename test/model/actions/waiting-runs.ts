@@ -38,7 +38,7 @@ export interface WaitingRun {
 
 export function generateWaitingRun(seed: number): WaitingRun {
   const random = new RandomStream(seed, "waiting run");
-  const isIdle = random.chance(0.15);
+  const isIdle = random.chance(0.2);
   const { jobs, statuses, gates } = generateJobs(random, isIdle);
   const { metadata, inputsChangedBy, ...family } = generateAuthors(random);
   const state = random.pick<Omit<WorkflowRunStatus, "jobs">>([
@@ -51,7 +51,12 @@ export function generateWaitingRun(seed: number): WaitingRun {
     { phase: "Stopping", shutdown: "Stop", reason: "Stopped", suspended: true },
   ]);
 
-  const status = { ...state, jobs: statuses, ...(inputsChangedBy && { inputsChangedBy }) };
+  const isPlanned = !isIdle || state.phase !== "Running" || random.chance(0.5);
+  const status = {
+    ...state,
+    ...(isPlanned ? { jobs: statuses } : { phase: "Pending" as const }),
+    ...(inputsChangedBy && { inputsChangedBy }),
+  };
   return {
     ...family,
     jobs,
@@ -149,7 +154,7 @@ const users = [
 ];
 
 function generateAction(random: RandomStream, name: string, gates: readonly WaitingGate[]): WorkflowAction {
-  const weights = { Resume: 12, Stop: 5, Suspend: 3, Terminate: 2, Retry: 1, Skip: 1, stop: 0.3, Rewind: 0.3 };
+  const weights = { Resume: 12, Stop: 5, Suspend: 3, Terminate: 3, Retry: 1.5, Skip: 1.5, stop: 0.3, Rewind: 0.3 };
   const action = random.weighted(weights);
   const selector = random.chance(0.5) && { nodeFieldSelector: generateSelector(random, gates) };
   const message = random.chance(0.5) && { message: "a comment" };
@@ -182,7 +187,7 @@ function generateAction(random: RandomStream, name: string, gates: readonly Wait
     spec: {
       workflowRef: { name: "ci" },
       action,
-      ...(random.chance(0.8) && { requester: random.pick(users) }),
+      ...(random.chance(action === "Stop" ? 0.5 : 0.85) && { requester: random.pick(users) }),
       ...((action === "Skip" || random.chance(0.9)) && options[action]),
     },
   };

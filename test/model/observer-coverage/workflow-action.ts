@@ -5,6 +5,11 @@ const actions = "controllers/workflow-run/actions";
 const all = (selectors: readonly string[], boundary: Boundary) =>
   Object.fromEntries(selectors.map((selector) => [selector, boundary]));
 
+const hasValidInputs = "A run with jobs has inputs that its saved Workflow accepts.";
+const hasLocation = "An agent stores every artifact at `runs/UID/artifacts/NAME`, in a directory or a bucket.";
+const isPlanned = "The statechart rejects a request that has no plan.";
+const usesAnAction = "Only a step with `uses` can download artifacts.";
+
 export const workflowAction: MeasuredLifecycle = {
   statecharts: ["workflow-action"],
   roots: [
@@ -14,10 +19,7 @@ export const workflowAction: MeasuredLifecycle = {
     "controllers/workflow-action/rejection.ts",
   ],
   boundaries: {
-    ...all(["api/kinds/", "api/resources.ts", "api/names.ts"], {
-      reason: "Schemas and the names of objects are data that every component shares.",
-      tests: ["api"],
-    }),
+    "api/kinds/": { reason: "Schemas are data that every component shares.", tests: ["api"] },
     ...all(
       [
         "machines/job/",
@@ -41,6 +43,10 @@ export const workflowAction: MeasuredLifecycle = {
       reason: "Expression values and matrices belong to the lifecycle of a job.",
       tests: ["test/model/situations/job.test.ts", "test/model/situations/job-matrix.test.ts", "test/workflows"],
     }),
+    ...all(["controllers/workflow-run/job/", "controllers/workflow-run/run/"], {
+      reason: "These helpers belong to the observers of jobs and runs.",
+      tests: ["test/model/situations/job.test.ts", "test/model/situations/workflow-run.test.ts"],
+    }),
     "workflows/inputs/inputs.ts": {
       reason: "Inputs are converted and validated as when a run is created.",
       tests: ["workflows/inputs"],
@@ -50,5 +56,50 @@ export const workflowAction: MeasuredLifecycle = {
       tests: ["workflows/runs/node-field-selector.test.ts"],
     },
   },
-  impossible: {},
+  impossible: {
+    "api/artifacts/expiry.ts": {
+      'isBatchResult: location.filesystem?.path ?? location.s3?.key ?? ""': hasLocation,
+      'isBatchResult: entry?.startsWith(batchEntry("")) ?? false': hasLocation,
+    },
+    "controllers/workflow-action/rejection.ts": {
+      'rejectionOf: [true] if (value !== "Failed") return undefined;':
+        "Every event that has an observer leads to Failed.",
+    },
+    [`${actions}/apply.ts`]: {
+      'inOrder: metadata.creationTimestamp ?? ""': "The API server sets the creation time of every object.",
+    },
+    [`${actions}/plan-attempt.ts`]: {
+      "planCalls: [false] if (result.ok) plans.set(facts.id, result.attempt);": hasValidInputs,
+    },
+    [`${actions}/plan-skip.ts`]: { "planSkip: inputs.ok ? inputs.values : {}": hasValidInputs },
+    [`${actions}/reopen.ts`]: {
+      "reopenMatrix: instance === undefined ? []": "A matrix and its instances are stored in the same status update.",
+    },
+    [`${actions}/retry.ts`]: {
+      "retryWithCaller: run.status?.jobs ?? {}": "A Retry continues only a child run that has jobs.",
+      'acceptedRetry: [true] if (!result?.ok) throw new Error("the workflow-act…techart accepted a Retry that cannot be planned");':
+        isPlanned,
+    },
+    [`${actions}/reused-artifacts.ts`]: {
+      "calledArtifacts: level < maxLevels ? calledRunOf(job, calledRuns) : undefined":
+        "The compiler rejects deeper calls. The limit only ends a cycle in a forged status.",
+      "repeatCommand: [false] if (result.ok) missing = unavailableProducers([...reusedIn(result.attempt, lifetime)]);":
+        hasValidInputs,
+    },
+    [`${actions}/skip.ts`]: { "acceptedSkip: [true] if (skipResult === undefined)": isPlanned },
+    "controllers/workflow-run/status/budget.ts": {
+      'bytesOf: JSON.stringify(value) ?? ""': "An action measures only objects, and never undefined.",
+    },
+    "workflows/artifacts/artifact-uses.ts": {
+      'downloadOf: step.uses ?? ""': usesAnAction,
+      'actionStepOf: work.task.step.uses ?? ""': usesAnAction,
+    },
+    "workflows/inputs/run-inputs.ts": { "overrideInputs: before.ok ? before.values : {}": hasValidInputs },
+    "workflows/retry/retry-artifacts.ts": {
+      'producingRunUid: /runs\\/([^/]+)\\/artifacts\\//.exec(JSON.stringify(location))?.[1] ?? ""': hasLocation,
+    },
+    "workflows/retry/undone-jobs.ts": {
+      "hasRunAfter: parseTime(earlier.completionTime) ?? 0": "Every job of a finished run has a completion time.",
+    },
+  },
 };

@@ -237,5 +237,8 @@ export function repeatOptions({ program, stored: old }: FinishedRun, objects: St
 
   const first = [...producers].filter((id) => !dependenciesOf(old.workflow, id).some((need) => producers.has(need)));
   if (first.length === 1) return `--job ${first[0]}`;
-  return selector() ? `--restart-successful --node-field-selector '${selector()}'` : "--all-jobs";
+  // A longer selector would not fit into the message.
+  return selector() && selector().length <= 200
+    ? `--restart-successful --node-field-selector '${selector()}'`
+    : "--all-jobs";
 }

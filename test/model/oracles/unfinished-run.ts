@@ -27,6 +27,8 @@ export interface ExpectedRun {
   suspended: boolean;
   shutdown: "Stop" | "Terminate" | undefined;
   hasEnded: boolean;
+  /** The run has no jobs yet. */
+  readonly isPending: boolean;
   /** The reason that a Stop or a Terminate has given. */
   message?: string;
   readonly answers: Map<WaitingGate, GateAnswer>;
@@ -40,7 +42,16 @@ export const nameOf = ({ id, step }: WaitingGate): string => `${id}/${step}`;
 
 export function expectedRun(given: WaitingRun): ExpectedRun {
   const { suspended = false, shutdown, attempt = 1 } = given.run.status;
-  const run: ExpectedRun = { suspended, shutdown, hasEnded: false, answers: new Map(), results: [], history: [] };
+  const isPending = given.run.status.phase === "Pending";
+  const run: ExpectedRun = {
+    suspended,
+    shutdown,
+    hasEnded: false,
+    isPending,
+    answers: new Map(),
+    results: [],
+    history: [],
+  };
   const sortKey = ({ metadata }: WorkflowAction) => `${metadata.creationTimestamp} ${metadata.name}`;
 
   for (const action of given.actions.toSorted((a, b) => sortKey(a).localeCompare(sortKey(b)))) {
@@ -72,7 +83,11 @@ function apply(given: WaitingRun, run: ExpectedRun, action: WorkflowAction): Out
   if (verb === "Retry" || verb === "Skip") return { reason: "WorkflowNotCompleted", message: "has not ended" };
   if (!["Suspend", "Resume", "Stop", "Terminate"].includes(verb))
     return { reason: "UnsupportedAction", message: verb === "stop" ? "did you mean Stop?" : `the action ${verb}` };
-  if (run.hasEnded) return { reason: "WorkflowCompleted", message: "ended as Failed (Terminated)" };
+  if (run.hasEnded)
+    return {
+      reason: "WorkflowCompleted",
+      message: `ended as Failed (${run.shutdown === "Stop" ? "Stopped" : "Terminated"})`,
+    };
 
   const selector = (resume ?? stop)?.nodeFieldSelector;
   if (selector && invalidSelectors.includes(selector))
@@ -111,7 +126,7 @@ function stopRun({ isIdle }: WaitingRun, run: ExpectedRun, action: WorkflowActio
 
   const done = verb === "Stop" ? "stopped" : "terminated";
   const user = userOf(action) ?? `WorkflowAction ${action.metadata.name}`;
-  run.hasEnded = verb === "Terminate" && isIdle && !run.shutdown;
+  run.hasEnded = run.isPending || (verb === "Terminate" && isIdle && !run.shutdown);
   run.shutdown = verb === "Stop" ? "Stop" : "Terminate";
   run.message = `${done} by ${user}${stop?.message ? `: ${stop.message}` : ""}`;
   return { changes: true, message: `WorkflowRun ci is ${done}` };
@@ -169,8 +184,8 @@ function describeResume({ heldBy }: WaitingRun, { shutdown }: ExpectedRun): stri
   return heldBy ? `will continue when WorkflowRun ${heldBy} is also resumed` : "was resumed";
 }
 
-function whatWaits({ heldBy, waitingBelow }: WaitingRun, { shutdown }: ExpectedRun): string {
-  const state = `it is ${shutdown ? "Stopping" : "running"}`;
+function whatWaits({ heldBy, waitingBelow }: WaitingRun, { shutdown, isPending }: ExpectedRun): string {
+  const state = `it is ${isPending ? "Pending" : shutdown ? "Stopping" : "running"}`;
   if (heldBy && !shutdown) return `${state}; it is waiting because WorkflowRun ${heldBy} is suspended`;
   const hints: Record<number, string> = {
     1: "; its nested WorkflowRun a is waiting",

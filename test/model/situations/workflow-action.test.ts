@@ -3,17 +3,21 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { targetObservers } from "#controllers/workflow-action/observe-target.ts";
 import { rejectionOf } from "#controllers/workflow-action/rejection.ts";
-import { archiveObservers } from "#controllers/workflow-restore/observe-archive.ts";
+import { archiveObservers, rejectionObservers } from "#controllers/workflow-restore/observe-archive.ts";
 import { applyActions } from "#controllers/workflow-run/actions/apply.ts";
 import { requestObservers } from "#controllers/workflow-run/actions/observe-request.ts";
 import { type ActionRequest, requestOf } from "#controllers/workflow-run/actions/request.ts";
 import { freeBytes, freeBytesForInputs } from "#controllers/workflow-run/status/budget.ts";
 import { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
+import { RandomStream } from "#test/simulation/random-stream.ts";
 import { timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { checkAttempt, generateCases } from "../actions/check-attempt.ts";
+import { checkPreview } from "../actions/check-preview.ts";
+import { checkTargets } from "../actions/check-targets.ts";
 import { checkWaitingRun } from "../actions/check-waiting-run.ts";
+import { checkFeatures, featureCases } from "../actions/job-features.ts";
 import { generateWaitingRun } from "../actions/waiting-runs.ts";
 import { archived, holder, pinnedRetry, target } from "../samples/workflow-action.ts";
 import { ownerReferences, type RequestCase, requestCases, requestSeen, workflow } from "./action-requests.ts";
@@ -132,6 +136,8 @@ const lookups = [
   ],
 ] as const;
 
+const refusal = { message: "exceeded quota", now };
+
 testObservers("workflow-action", {
   inputs: [
     ...requests,
@@ -140,6 +146,9 @@ testObservers("workflow-action", {
         [name]: () => ({ observed, reports: [{ ...archived, ...facts }] }),
       }),
     ),
+    ...observerSituations(workflowActionMachine, rejectionObservers, {
+      "a full quota": () => ({ observed: refusal, reports: [{ type: "RUN_REFUSED" as const, ...refusal }] }),
+    }),
     ...targets.flatMap(([name, observed, facts]) =>
       observerSituations(workflowActionMachine, targetObservers, {
         [name]: () => ({ observed, reports: [{ ...target, ...facts }] }),
@@ -149,7 +158,6 @@ testObservers("workflow-action", {
   sentBy: {
     ARCHIVE_UNAVAILABLE: "the workflow-restore controller, after a request",
     RUN_RECREATED: "the same",
-    RUN_REFUSED: "the same",
     APPLY: "result-writer.ts, from the recorded result",
     REFUSE: "result-writer.ts, from the recorded result",
   },
@@ -172,14 +180,20 @@ test("workflow-action: the real observers lead to the result that each situation
   }
 });
 
+test("workflow-action: the real observers find the target of each action in the cluster or the archive", checkTargets);
+
+test("workflow-action: the real observers agree with the manual about each combination of job features", () => {
+  for (const features of featureCases) checkFeatures(features);
+});
+
 /** Splits fixed seeds into several tests, so that a mutation test can stop early. */
 const seedRanges = (count: number, size: number) =>
   Array.from({ length: count / size }, (_, index) => [index * size + 1, (index + 1) * size] as const);
 
-function forSeeds(first: number, last: number, check: (seed: number) => void): void {
+async function forSeeds(first: number, last: number, check: (seed: number) => unknown): Promise<void> {
   for (let seed = first; seed <= last; seed++) {
     try {
-      check(seed);
+      await check(seed);
     } catch (error) {
       if (error instanceof Error) error.message = `seed ${seed}: ${error.message}`;
       throw error;
@@ -192,7 +206,15 @@ test.each(seedRanges(400, 200))(
   (first, last) => forSeeds(first, last, (seed) => checkWaitingRun(generateWaitingRun(seed))),
 );
 
-test.each(seedRanges(160, 20))(
+test.each(seedRanges(150, 15))(
   "workflow-action: the real observers agree with the oracle about Retries and Skips of the runs %i to %i",
-  (first, last) => forSeeds(first, last, (seed) => generateCases(seed).forEach(checkAttempt)),
+  (first, last) =>
+    forSeeds(first, last, async (seed) => {
+      const cases = [...generateCases(seed)];
+      for (const testCase of cases) checkAttempt(testCase);
+
+      // A preview compiles the Workflow again, so only a few cases get one.
+      const random = new RandomStream(seed, "preview");
+      for (const testCase of random.some(cases, 0.08)) await checkPreview(random, testCase);
+    }),
 );

@@ -1,6 +1,7 @@
 /** Decides what a Retry keeps, by "Details of a Retry" in docs/reference/workflow-rules.md. */
 
 import type { JobSpec } from "#api/kinds/job.ts";
+import { jsonEqual } from "#util/json.ts";
 import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
 import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
@@ -86,11 +87,13 @@ export function applyRetry(
   if (!isFetchUnfinished(old) && !usesChange(workflow.source?.git)) Object.assign(next.git, old.git);
   const recomputed = ids.filter((id) => usesChange(specOf(id).strategy));
   const withoutSource = ids.filter((id) => lacksSource(old, specOf(id)));
-  const gated = ids.filter((id) => {
-    if (neverRan(resultOf(id)) || !hasGate(program, specOf(id))) return false;
-    const causes = [...changed, ...[...recomputed, ...withoutSource].filter((other) => other !== id)];
-    return [...causes, ...dependentsOf(causes)].some((affected) => dependenciesOf(workflow, affected).includes(id));
-  });
+  const gatesBefore = (others: readonly string[]) =>
+    ids.filter((id) => {
+      if (neverRan(resultOf(id)) || !hasGate(program, specOf(id))) return false;
+      const causes = [...changed, ...others.filter((other) => other !== id)];
+      return [...causes, ...dependentsOf(causes)].some((affected) => dependenciesOf(workflow, affected).includes(id));
+    });
+  const gated = gatesBefore([...recomputed, ...withoutSource]);
 
   /** The stopped jobs that run again so that a gate asks. */
   const forApproval: string[] = [];
@@ -108,9 +111,17 @@ export function applyRetry(
   const isInvalid = (id: string) => !tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
   /** These matrices reject the Retry, unless they run again as a whole for another reason. */
   const invalid = recomputed.filter((id) => resultOf(id).instances && isInvalid(id));
-  const requested = [...changed, ...[...selected, ...recomputed].filter((id) => !invalid.includes(id))];
+  const hasOtherInstances = (id: string) =>
+    !jsonEqual(
+      resultOf(id).instances?.map(({ matrix }) => matrix) ?? null,
+      tryEvaluate(() => expandMatrix(specOf(id), runContexts(current))),
+    );
+  const requested = [
+    ...changed,
+    ...[...selected, ...recomputed.filter(hasOtherInstances)].filter((id) => !invalid.includes(id)),
+  ];
   const selectsFetch = old.git.job && isFetchUnfinished(old) && isSelected("source", old.git.job);
-  if (requested.length === 0 && !selectsFetch && (invalid.length === 0 || gated.length === 0))
+  if (requested.length === 0 && !selectsFetch && gatesBefore(recomputed).length === 0)
     return isCalled ? current : reject(applied, invalid.length > 0 ? "InvalidInputs" : "NothingToRetry");
 
   const isNewlyWanted = (id: string) => neverRan(resultOf(id)) && !resultOf(id).isInterrupted && isWanted(id);

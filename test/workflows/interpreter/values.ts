@@ -44,10 +44,11 @@ export function expandMatrix({ strategy }: JobSpec, contexts: Contexts): Context
   } = propertiesOf(strategy?.matrix) as { include?: Contexts[]; exclude?: Contexts[] };
   if ([...include, ...exclude].some((entry) => Object.keys(entry).length === 0))
     throw new EvaluationError("an entry of the matrix has no keys");
+  const renderItem = (item: unknown) => (typeof item === "string" ? render(item, contexts) : item);
   let combinations: Contexts[] = [{}];
 
   for (const [key, axis] of Object.entries(axes)) {
-    const values: unknown[] = Array.isArray(axis) ? axis : JSON.parse(render(axis, contexts));
+    const values: unknown[] = Array.isArray(axis) ? axis.map(renderItem) : JSON.parse(render(axis, contexts));
     if (values.length === 0) {
       if (!strategy?.["allow-empty"]) throw new EvaluationError(`${key} has no values`);
       return include.filter((entry) => key in entry);
