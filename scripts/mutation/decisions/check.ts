@@ -53,7 +53,7 @@ export async function checkDecisions(options: DecisionOptions): Promise<boolean>
       : undefined;
     const tests = ownWorker ? allTests : allTests.filter(({ reached }) => reached.includes(id));
     const result = progress.results[id] ?? { passed: [] };
-    const scheduled = schedule(tests, /^machines\/([^/]+)/.exec(file)?.[1] ?? "");
+    const scheduled = schedule(tests, file);
     await runUntilCaught(id, scheduled, result, ownWorker);
     progress.results[id] = result;
     save(path, progress);

@@ -1,4 +1,5 @@
 /** What a mutation run has found so far, and which test to run next. */
+import { basename, dirname } from "node:path";
 import type { Mutant } from "./mutants.ts";
 import type { TestCase } from "./worker.ts";
 
@@ -27,11 +28,13 @@ export const nameOf = ({ file, titles }: TestCase): string => [file, ...titles].
 
 /**
  * Orders tests so that the suites share the time equally, and each suite runs its cheapest tests first. Otherwise,
- * hundreds of similar cheap tests would come before the first simulation. Tests that are named after `folder` go first
- * in their suite.
+ * hundreds of similar cheap tests would come before the first simulation. Tests that are in the folder of the mutated
+ * file, or are named after its statechart, go first in their suite.
  */
-export function schedule(tests: readonly RecordedTest[], folder: string): RecordedTest[] {
-  const isRelated = ({ titles }: RecordedTest) => Number(titles[0]?.split(":")[0] === folder);
+export function schedule(tests: readonly RecordedTest[], mutatedFile: string): RecordedTest[] {
+  const folder = dirname(mutatedFile);
+  const isRelated = ({ file, titles }: RecordedTest) =>
+    Number(dirname(file) === folder || titles[0]?.split(":")[0] === basename(folder));
   const spent = new Map<string, number>();
   return tests
     .toSorted((a, b) => isRelated(b) - isRelated(a) || a.seconds - b.seconds)

@@ -9,8 +9,8 @@ import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/buil
 import type { ContainerStatus, Pod } from "#kube/builtin.ts";
 import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
 import type { UnboundReason } from "#machines/persistent-workspace/status.ts";
+import { oneOf, rarely, type ValueOf } from "#test/support/for-all.ts";
 import { ago, forAllSituations, now, owners, podOf, situationOf, workspaceOf } from "./persistent-workspace-objects.ts";
-import { oneOf, rarely, type ValueOf } from "./random-situations.ts";
 
 const waits = (reason: UnboundReason, text: string) => ({ reason, message: expect.stringContaining(text), now });
 

@@ -10,6 +10,7 @@ import { makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { restorePersistentWorkspace } from "#machines/persistent-workspace/machine.ts";
 import type { LoseReason } from "#machines/persistent-workspace/status.ts";
+import { oneOf, rarely, type ValueOf } from "#test/support/for-all.ts";
 import { archiveOf } from "../samples/samples.ts";
 import {
   ago,
@@ -21,7 +22,6 @@ import {
   situationOf,
   workspaceOf,
 } from "./persistent-workspace-objects.ts";
-import { oneOf, rarely, type ValueOf } from "./random-situations.ts";
 
 const disrupted = (reason: string, message?: string) => ({
   conditions: [{ type: "DisruptionTarget", status: "True" as const, reason, ...(message && { message }) }],

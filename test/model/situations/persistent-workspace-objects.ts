@@ -10,8 +10,9 @@ import type { ObjectMeta } from "#api/meta.ts";
 import { type ObservedState, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { persistentWorkspaceMachine, restorePersistentWorkspace } from "#machines/persistent-workspace/machine.ts";
+import { oneOf } from "#test/support/for-all.ts";
 import { timestamp } from "#util/time.ts";
-import { oneOf, type RandomSituation, type Reports, randomSituations } from "./random-situations.ts";
+import { type RandomSituation, type Reports, randomSituations } from "./random-situations.ts";
 
 type Machine = typeof persistentWorkspaceMachine;
 

@@ -5,8 +5,8 @@ import { expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { makeReplicaSet } from "#controllers/scheduler/testing/builders.ts";
 import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
+import { oneOf, rarely, type ValueOf } from "#test/support/for-all.ts";
 import { forAllSituations, now, situationOf, workspaceOf } from "./persistent-workspace-objects.ts";
-import { oneOf, rarely, type ValueOf } from "./random-situations.ts";
 
 /** The entries of `allowedImages` that allow each image, apart from `*`. */
 const allowedBy: Readonly<Record<string, readonly string[]>> = {

@@ -3,12 +3,13 @@
  * time. These situations change everything at once, and an oracle computes the events that must be reported.
  */
 
-import fc from "fast-check";
+import type fc from "fast-check";
 import { expect } from "vitest";
 import type { AnyStateMachine, EventFromLogic, SnapshotFrom } from "xstate";
 import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
 import type { Writer } from "#machines/lib/meta.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
+import { forAll } from "#test/support/for-all.ts";
 import { observerSituations } from "./situations.ts";
 
 /** The facts of each event that must be reported, or false if the event must not be reported. */
@@ -50,17 +51,5 @@ export function randomSituations<M extends AnyStateMachine, Observed>(
   }
 
   return <T>(values: fc.Arbitrary<T>, numRuns: number, build: (value: T) => RandomSituation<M, Observed>): void =>
-    fc.assert(
-      fc.property(fc.noBias(values), (value) => check(build(value))),
-      { numRuns },
-    );
+    forAll(values, numRuns, (value) => check(build(value)));
 }
-
-/** Returns one of the values. Repeat a value to make it more likely. */
-export const oneOf = <const T extends readonly unknown[]>(...values: T): fc.Arbitrary<T[number]> =>
-  fc.constantFrom(...values);
-
-/** True in one of four cases. */
-export const rarely: fc.Arbitrary<boolean> = oneOf(false, false, false, true);
-
-export type ValueOf<A> = A extends fc.Arbitrary<infer Value> ? Value : never;

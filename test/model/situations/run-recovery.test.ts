@@ -8,8 +8,9 @@ import type { ObjectMeta } from "#api/meta.ts";
 import { type ObservedState, recoveryObservers } from "#controllers/run-recovery/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { type LostReason, restoreRun, runMachine } from "#machines/run/machine.ts";
+import { oneOf, rarely, type ValueOf } from "#test/support/for-all.ts";
 import { timestamp } from "#util/time.ts";
-import { oneOf, randomSituations, rarely, type ValueOf } from "./random-situations.ts";
+import { randomSituations } from "./random-situations.ts";
 
 const forAllSituations = randomSituations<typeof runMachine, ObservedState>(
   runMachine,
