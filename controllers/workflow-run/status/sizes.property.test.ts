@@ -12,6 +12,7 @@ import { needsPages, planPages } from "./pages.ts";
 
 const KiB = 1024;
 const text = (length: number) => "x".repeat(length);
+const jobDetails = { pages: [], recent: "[]" };
 const nearLimit = oneOf(-1, 0, 1);
 
 /** The API server escapes three characters of HTML. */
@@ -43,7 +44,7 @@ function padded(status: WorkflowRunStatus, bytes: number): WorkflowRunStatus {
 test("a long message is shortened only if it would move the jobs out of the status, or not fit at all", () =>
   forAll(fc.tuple(oneOf(100, 126, 127, 1000), nearLimit, fc.boolean()), 80, ([length, spare, hasPages]) => {
     const small = { ...owner, status: { phase: "Running" } as const };
-    const run = hasPages ? withPages(small, []) : small;
+    const run = hasPages ? withPages({ ...small, status: { ...small.status, jobDetails } }, []) : small;
     const limit = hasPages ? 32 * KiB * KiB : 768 * KiB;
     const extra = bytesOf(text(length)) - 128;
     const used = limit - expectedBytes(run.status) - Math.max(extra, 0) - spare;
