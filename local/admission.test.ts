@@ -24,7 +24,7 @@ function arrange() {
   const api = createApiServer({
     crds: platformCrds(),
     admission: [localAdmission(() => client, clock)],
-    mutation: localMutation,
+    mutation: localMutation(() => client, clock),
     clock,
     random: seededRandom(1),
   });

@@ -8,6 +8,7 @@ import type { Clock } from "#system/ports.ts";
 import type { Review } from "#webhook/check.ts";
 import { liveLookups } from "#webhook/lookups.ts";
 import { recordIdentity } from "#webhook/mutate.ts";
+import { completeReuse, isNewReuse } from "#webhook/reuse.ts";
 import { review } from "#webhook/review.ts";
 import { type Verdict, type Warning, warningText } from "#webhook/verdict.ts";
 import { controllerUser, systemUser, tokenUser } from "./identities.ts";
@@ -57,10 +58,23 @@ export async function admissionWarnings(
   return [...recordIdentity(request, controller).warnings, ...(verdict.kind === "admitted" ? verdict.warnings : [])];
 }
 
+/** Applies the changes of the mutating webhooks. */
+export function localMutation(client: () => Client, clock: Clock): MutationRule {
+  const deps = { lookups: liveLookups(client, clock), controller: controllerUser.username };
+  return (request) => {
+    const { operation, kind, namespace, object, userInfo = tokenUser } = request;
+    const patch = recordUser(request);
+    if (operation !== "CREATE" || kind !== "WorkflowRun") return patch;
+
+    const create: Review = { operation, kind, namespace, object: object as KubeObject, requester: userInfo };
+    return isNewReuse(create) ? completeReuse(create, deps).then((inherited) => [...patch, ...inherited]) : patch;
+  };
+}
+
 /**
  * Records who acts on a workflow. `krt local run` and the gateway act for the token's user without sending the token.
  */
-export const localMutation: MutationRule = ({ kind, namespace, object, oldObject, userInfo = tokenUser, warn }) => {
+function recordUser({ kind, namespace, object, oldObject, userInfo = tokenUser, warn }: AdmissionRequest) {
   const isExec = kind === "Run" && (object as Partial<KubeObject>).metadata?.labels?.[labels.exec] !== undefined;
   if (kind !== "WorkflowRun" && kind !== "WorkflowAction" && !isExec) return [];
   const create: Review = { operation: "CREATE", kind, namespace, object: object as KubeObject, requester: userInfo };
@@ -68,7 +82,7 @@ export const localMutation: MutationRule = ({ kind, namespace, object, oldObject
   const { patch, warnings } = recordIdentity(request, controllerUser.username);
   for (const text of warnings) warn(text);
   return patch;
-};
+}
 
 function violationsOf(verdict: Exclude<Verdict, { kind: "admitted" }>): readonly Violation[] {
   switch (verdict.kind) {

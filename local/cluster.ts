@@ -128,7 +128,7 @@ async function start(options: ClusterOptions, cleanup: AsyncDisposableStack): Pr
   const api = createApiServer({
     crds: platformCrds(),
     admission: [localAdmission(() => client, clock)],
-    mutation: localMutation,
+    mutation: localMutation(() => client, clock),
     storage: state.storage,
     clock,
     random,

@@ -1,9 +1,13 @@
 import { group, version } from "#api/labels.ts";
-import { sessionSnapshots } from "#api/resources.ts";
 import { useOfWorkspace } from "#api/workspaces/permission.ts";
 import { type Access, reviewAccess } from "#kube/access-review.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
+
+export interface ReviewedResource {
+  readonly group: string;
+  readonly plural: string;
+}
 
 /** The timeout of a review, in milliseconds. The specification requires about two seconds. */
 export const reviewTimeoutMs = 2000;
@@ -22,13 +26,14 @@ export function reviewUse(
   return reviewAccess(transport, requester, { ...workspace, ...useOfWorkspace }, reviewTimeoutMs);
 }
 
-/** Checks whether a user may get a SessionSnapshot. Throws the same errors as {@link reviewUse}. */
-export function reviewRestore(
+/** Checks whether a user may get an object. Throws the same errors as {@link reviewUse}. */
+export function reviewGet(
   transport: Transport,
   requester: Requester,
-  snapshot: { readonly namespace: string; readonly name: string },
+  resource: ReviewedResource,
+  object: { readonly namespace: string; readonly name: string },
 ): Promise<Access> {
-  const attributes = { ...snapshot, group, version, verb: "get", resource: sessionSnapshots.plural };
+  const attributes = { ...object, group: resource.group, version, verb: "get", resource: resource.plural };
   return reviewAccess(transport, requester, attributes, reviewTimeoutMs);
 }
 

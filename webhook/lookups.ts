@@ -27,7 +27,7 @@ import { inSlices } from "#system/in-slices.ts";
 import type { Clock } from "#system/ports.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 import type { Work } from "#util/work.ts";
-import { reviewCreate, reviewRestore, reviewUse } from "./access-review.ts";
+import { type ReviewedResource, reviewCreate, reviewGet, reviewUse } from "./access-review.ts";
 
 /**
  * The objects that rules look up. Lookups go to the API server unless noted otherwise, because a cache may not have the
@@ -67,8 +67,8 @@ export interface Lookups {
   inSlices<T>(work: Work<T>): Promise<T>;
   /** Checks whether a user has the `use` permission on a workspace. */
   mayUse(requester: Requester, namespace: string, workspace: string): Promise<Access>;
-  /** Checks whether a user may get a SessionSnapshot. */
-  mayRestore(requester: Requester, namespace: string, snapshot: string): Promise<Access>;
+  /** Checks whether a user may get an object. */
+  mayGet(requester: Requester, namespace: string, resource: ReviewedResource, name: string): Promise<Access>;
   /** Checks whether a user may create WorkflowRuns, which is the default, or Runs. */
   mayStart(requester: Requester, namespace: string, resource?: "workflowruns" | "runs"): Promise<Access>;
 }
@@ -143,7 +143,8 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     inSlices: (work) => inSlices(work, clock),
     mayStart: (requester, namespace, resource = "workflowruns") =>
       reviewCreate(client().transport, requester, namespace, resource),
-    mayRestore: (requester, namespace, name) => reviewRestore(client().transport, requester, { namespace, name }),
+    mayGet: (requester, namespace, resource, name) =>
+      reviewGet(client().transport, requester, resource, { namespace, name }),
     mayUse: (requester, namespace, name) => reviewUse(client().transport, requester, { namespace, name }),
   };
 }

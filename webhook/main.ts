@@ -36,12 +36,8 @@ export async function main(args: readonly string[]): Promise<void> {
   const { clock, logger } = ports;
   const client = createClient(httpTransport({ ...access, ...ports, userAgent: "kruntimes-webhook" }));
 
-  const handler = createHandler({
-    lookups: liveLookups(() => client, clock),
-    controller: flags.controller,
-    clock,
-    logger,
-  });
+  const deps = { lookups: liveLookups(() => client, clock), controller: flags.controller };
+  const handler = createHandler({ ...deps, clock, logger });
   const reviews = await serveBuffering({
     port: flags.port,
     logger,
@@ -49,8 +45,8 @@ export async function main(args: readonly string[]): Promise<void> {
     maxBodyBytes,
     bodyBudgetBytes,
     connections,
-    routes: (server) => addReviewRoutes(server, handler, flags.controller),
-    notFound: "no route matches; use POST /validate, /submitter or /trim",
+    routes: (server) => addReviewRoutes(server, handler, deps),
+    notFound: "no route matches; use POST /validate, /submitter, /trim or /reuse",
   });
   const probes = await component.serveProbes({
     notReady: () => undefined,

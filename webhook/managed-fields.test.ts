@@ -1,15 +1,16 @@
 import { expect, test } from "vitest";
 import { mutatingHandlers } from "./mutate.ts";
+import { lookups } from "./testing/objects.ts";
 
-const trim = mutatingHandlers("controller").trim;
+const trim = mutatingHandlers({ controller: "controller", lookups: lookups({}) }).trim;
 
 const written = { manager: "kubectl-create", operation: "Update" };
 const applied = { manager: "kubectl", operation: "Apply" };
 
-function send(metadata: unknown, { group = "kruntimes.io", kind = "Run", operation = "CREATE" } = {}) {
+async function send(metadata: unknown, { group = "kruntimes.io", kind = "Run", operation = "CREATE" } = {}) {
   const object = { metadata };
   const request = { uid: "u", kind: { group, kind }, operation, object, oldObject: object };
-  const { status, body } = trim({
+  const { status, body } = await trim({
     body: JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", request }),
   });
   expect(status).toBe(200);
@@ -18,15 +19,15 @@ function send(metadata: unknown, { group = "kruntimes.io", kind = "Run", operati
 
 test.each(["kruntimes.io", "bench.kruntimes.io"])(
   "a new Run in %s loses its managedFields and nothing else",
-  (group) => {
-    const { patch, ...rest } = send({ managedFields: [written] }, { group });
+  async (group) => {
+    const { patch, ...rest } = await send({ managedFields: [written] }, { group });
     expect(rest).toEqual({ uid: "u", allowed: true, patchType: "JSONPatch" });
     expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
   },
 );
 
-test.each(["WorkflowRun", "PersistentWorkspace"])("a new %s loses its managedFields", (kind) => {
-  const { patch } = send({ managedFields: [written] }, { kind });
+test.each(["WorkflowRun", "PersistentWorkspace"])("a new %s loses its managedFields", async (kind) => {
+  const { patch } = await send({ managedFields: [written] }, { kind });
   expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
 });
 
@@ -38,10 +39,10 @@ test.each([
   ["a change of a Run", { managedFields: [written] }, { operation: "UPDATE" }],
   ["another kind", { managedFields: [written] }, { kind: "Runtime" }],
   ["a Run of another project", { managedFields: [written] }, { group: "notkruntimes.io" }],
-])("%s is admitted unchanged", (_, metadata, options) => {
-  expect(send(metadata, options)).toEqual({ uid: "u", allowed: true });
+])("%s is admitted unchanged", async (_, metadata, options) => {
+  expect(await send(metadata, options)).toEqual({ uid: "u", allowed: true });
 });
 
-test("a body that is not a review gets an error", () => {
-  expect(trim({ body: "{" })).toEqual({ status: 400, body: "the body is not valid JSON\n" });
+test("a body that is not a review gets an error", async () => {
+  expect(await trim({ body: "{" })).toEqual({ status: 400, body: "the body is not valid JSON\n" });
 });

@@ -2,21 +2,22 @@ import { labels } from "#api/labels.ts";
 import type { HttpResponse } from "#process/http-server.ts";
 import { propertiesOf } from "#util/json.ts";
 import { MalformedReviewError, patchResponse, readReview } from "./admission-review.ts";
-import type { Review } from "./check.ts";
+import type { Review, ReviewDeps } from "./check.ts";
 import type { ReviewRequest } from "./handler.ts";
 import { recordRequester } from "./requester.ts";
+import { completeReuse } from "./reuse.ts";
 import { type Mutation, recordSubmitter } from "./submitter.ts";
 
-type MutatingHandler = (request: ReviewRequest) => HttpResponse;
+type MutatingHandler = (request: ReviewRequest) => Promise<HttpResponse>;
 
 /**
  * Returns the handlers of the mutating webhooks, which never reject an object. `/trim` also records the submitter, so
  * that creating a Run needs only one call.
- *
- * @param controller the user name of the controller
  */
-export function mutatingHandlers(controller: string): Record<"submitter" | "trim", MutatingHandler> {
+export function mutatingHandlers(deps: ReviewDeps): Record<"submitter" | "trim" | "reuse", MutatingHandler> {
+  const { controller } = deps;
   return {
+    reuse: handlerOf(async (review) => ({ patch: await completeReuse(review, deps), warnings: [] })),
     submitter: handlerOf((review) => recordIdentity(review, controller)),
     trim: handlerOf((review) => {
       const { patch, warnings } = recordIdentity(review, controller);
@@ -42,11 +43,11 @@ function labelTrial({ kind, operation, object }: Review): readonly object[] {
   return [{ op: "add", path: "/metadata/labels", value: { ...given, [labels.trial]: "true" } }];
 }
 
-function handlerOf(mutate: (review: Review) => Mutation): MutatingHandler {
-  return ({ body }) => {
+function handlerOf(mutate: (review: Review) => Mutation | Promise<Mutation>): MutatingHandler {
+  return async ({ body }) => {
     try {
       const parsed = readReview(body);
-      const { patch, warnings } = parsed.review ? mutate(parsed.review) : { patch: [], warnings: [] };
+      const { patch, warnings } = parsed.review ? await mutate(parsed.review) : { patch: [], warnings: [] };
       return { status: 200, type: "application/json", body: patchResponse(parsed, patch, warnings) };
     } catch (error) {
       if (error instanceof MalformedReviewError) return { status: 400, body: `${error.message}\n` };

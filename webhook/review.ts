@@ -8,6 +8,7 @@ import { checkDedicatedWorkspace } from "./dedicated-workspace.ts";
 import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
 import { checkRetryArtifacts, checkRunArtifacts } from "./input-artifacts.ts";
 import { checkRestored } from "./restored.ts";
+import { checkReuse } from "./reuse.ts";
 import { checkRuntime } from "./run-runtime.ts";
 import { checkRestore, checkSave } from "./saved-workspace.ts";
 import { checkSnapshot } from "./session-snapshot.ts";
@@ -29,7 +30,7 @@ const checks: Partial<Record<Kind, Check<never>>> = {
     (request.operation === "UPDATE" ? checkSave : onCreate(checkDedicatedWorkspace, checkRestore))(request, deps),
   Workflow: allOf(checkWorkflowSource, checkWorkflow),
   Action: checkAction,
-  WorkflowRun: onCreate(checkRunArtifacts, checkSubmittedSources, checkWorkflowRun),
+  WorkflowRun: onCreate(checkReuse, checkRunArtifacts, checkSubmittedSources, checkWorkflowRun),
   WorkflowAction: onCreate(checkRetryArtifacts, checkWorkflowAction),
 };
 

@@ -2,16 +2,12 @@ import type { FastifyInstance } from "fastify";
 import { bodyOf } from "#process/buffering-server.ts";
 import type { HttpResponse } from "#process/http-server.ts";
 import { addRoute, type Route } from "#process/routes.ts";
+import type { ReviewDeps } from "./check.ts";
 import type { Handler, ReviewRequest } from "./handler.ts";
 import { mutatingHandlers } from "./mutate.ts";
 
-/** @param controller the user name of the controller */
-export function addReviewRoutes(server: FastifyInstance, validator: Handler, controller: string): void {
-  function add(
-    name: string,
-    summary: string,
-    handle: (request: ReviewRequest) => HttpResponse | Promise<HttpResponse>,
-  ): void {
+export function addReviewRoutes(server: FastifyInstance, validator: Handler, deps: ReviewDeps): void {
+  function add(name: string, summary: string, handle: (request: ReviewRequest) => Promise<HttpResponse>): void {
     const route = {
       method: "POST",
       url: `/${name}`,
@@ -26,8 +22,9 @@ export function addReviewRoutes(server: FastifyInstance, validator: Handler, con
       return reply.code(status).type(type).send(body);
     });
   }
-  const { submitter, trim } = mutatingHandlers(controller);
+  const { submitter, trim, reuse } = mutatingHandlers(deps);
   add("validate", "Validates an object", (request) => validator.handle(request));
   add("submitter", "Records who submitted an object", submitter);
   add("trim", "Records who submitted an object, and removes its managedFields", trim);
+  add("reuse", "Gives a WorkflowRun the inputs of the run that it reuses", reuse);
 }

@@ -18,7 +18,7 @@ const runtimeWith = (volumeClaimName?: string) => async () =>
 async function decide(session: object, overrides: Partial<Lookups>): Promise<string> {
   const object = { metadata, spec: { runtime: "bash", mode: { session } } } as Run;
   const found = lookups({
-    mayRestore: async () => ({ allowed: true }),
+    mayGet: async () => ({ allowed: true }),
     sessionSnapshot: async () => snapshot,
     runtime: runtimeWith("store"),
     ...overrides,
@@ -32,14 +32,10 @@ test.each<[string, Partial<Lookups>, RegExp]>([
   ["is admitted if its creator may get the snapshot", {}, /admitted/],
   [
     "is forbidden otherwise, whether or not the snapshot exists",
-    { mayRestore: async () => ({ allowed: false, why: "" }), sessionSnapshot: async () => undefined },
+    { mayGet: async () => ({ allowed: false, why: "" }), sessionSnapshot: async () => undefined },
     /forbidden.*on sessionsnapshots/,
   ],
-  [
-    "is denied if the permission cannot be checked",
-    { mayRestore: () => Promise.reject(new Error("away")) },
-    /undecided/,
-  ],
+  ["is denied if the permission cannot be checked", { mayGet: () => Promise.reject(new Error("away")) }, /undecided/],
   [
     "needs the snapshot in its namespace",
     { sessionSnapshot: async () => undefined },

@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import { sessionSnapshots } from "#api/resources.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { whyUnreadable } from "#workflows/artifacts/artifacts.ts";
@@ -15,7 +16,7 @@ export const checkSnapshot: Check<Run> = async ({ object: { spec }, namespace, r
   if (requester === undefined) return undecided("the request does not identify the user");
   try {
     const [access, snapshot, runtime] = await Promise.all([
-      lookups.mayRestore(requester, namespace, name),
+      lookups.mayGet(requester, namespace, sessionSnapshots, name),
       lookups.sessionSnapshot(namespace, name),
       lookups.runtime(namespace, spec.runtime),
     ]);

@@ -7,6 +7,7 @@ import { findingErrors } from "#workflows/compile/workflow.ts";
 import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
 import { inputValues } from "#workflows/inputs/inputs.ts";
 import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
+import { selectionErrors } from "#workflows/reuse/selection.ts";
 import { type TemplateFinder, usedBy } from "#workflows/templates/collect-templates.ts";
 import { unlistedReferenceErrors } from "#workflows/value-from/unlisted.ts";
 import { changedByYaml } from "#workflows/warnings/changed-by-yaml.ts";
@@ -43,6 +44,8 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   if (errors.length > 0) return verdictOf(errors);
   const compiled = await compileWorkflowRun(object, namespace, lookups);
   if (compiled?.ok === false) return verdictOf(compiled.errors);
+  const jobErrors = compiled === undefined ? [] : selectionErrors(compiled.plan, object.spec);
+  if (jobErrors.length > 0) return verdictOf(jobErrors);
   const contextErrors = await githubContextErrors(object, compiled?.plan, (name) => lookups.workflow(namespace, name));
   if (contextErrors.length > 0) return verdictOf(contextErrors);
   // Nobody would see the rejection of a scheduled run, so its step fails instead.

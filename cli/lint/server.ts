@@ -1,12 +1,13 @@
 import type { FieldError } from "#api/kubernetes/field-error.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { platformCrds } from "#apiserver/crds.ts";
-import { createApiServer } from "#apiserver/index.ts";
+import { type AdmissionRule, createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
 import { admissionWarnings, localAdmission } from "#local/admission.ts";
 import type { Clock, Random } from "#system/ports.ts";
+import { propertiesOf } from "#util/json.ts";
 
 export interface ValidationServer {
   readonly client: Client;
@@ -20,7 +21,7 @@ export function validationServer(clock: Clock, random: Random): ValidationServer
   const client = createClient(memoryTransport({ handle: (r) => api.handle(r), watch: (r) => api.watch(r) }, clock));
   const api = createApiServer({
     crds: platformCrds(),
-    admission: [localAdmission(() => client, clock)],
+    admission: [withoutEarlierRuns(localAdmission(() => client, clock))],
     clock,
     random,
   });
@@ -30,3 +31,12 @@ export function validationServer(clock: Clock, random: Random): ValidationServer
     close: () => api.close(),
   };
 }
+
+/** Only a cluster has the run that `spec.reuse` names, and the inputs that come from it. */
+const withoutEarlierRuns =
+  (rule: AdmissionRule): AdmissionRule =>
+  async (request) => {
+    const violations = (await rule(request)) ?? [];
+    if (propertiesOf(propertiesOf(request.object).spec).reuse === undefined) return violations;
+    return violations.filter(({ field = "" }) => !/^spec\.(reuse\.name|inputs)\b/.test(field));
+  };

@@ -42,9 +42,9 @@ export type AdmissionRule = (
 
 /**
  * Runs before schema validation, like a mutating webhook, and returns a JSON Patch. It does not see writes to
- * subresources.
+ * subresources. It may return a promise only for a CREATE.
  */
-export type MutationRule = (request: AdmissionRequest) => readonly object[];
+export type MutationRule = (request: AdmissionRequest) => readonly object[] | Promise<readonly object[]>;
 
 /**
  * Runs all rules. If they are all synchronous, so is this call, and nothing can change between the decision and the

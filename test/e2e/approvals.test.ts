@@ -5,7 +5,7 @@
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { installPlatform, release } from "#test/cluster/platform.ts";
-import { adminClient, apply, kubectl, testNamespace } from "#test/cluster/support.ts";
+import { adminClient, apply, attempt, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 import { createTeam, otherServer } from "#test/cluster/team.ts";
 import { withPlaceholderSource } from "#workflows/source/source.ts";
 
@@ -98,6 +98,53 @@ test("a source requires permission to create Runs, even if the webhook does not 
   }
   await team.submit("without-source");
   await adminClient().of(workflows).create({ metadata, spec });
+});
+
+test("reusing a run requires permission to get it and to create Runs, even if the webhook does not respond", async () => {
+  await using namespace = await testNamespace("reuse");
+  const team = await createTeam(namespace.name);
+  const named = (name: string) => ({ name, namespace: namespace.name });
+  await team.act("bo", "Stop");
+  await until(adminClient(), workflowRuns, named("ship"), ({ status }) => status?.phase === "Failed");
+
+  const reusing = (name: string) => ({
+    apiVersion: "kruntimes.io/v1alpha1",
+    kind: "WorkflowRun",
+    metadata: named("continued"),
+    spec: { workflowRef: { name: "ship" }, reuse: { name } },
+  });
+  async function dryRun(name: string): Promise<string> {
+    const args = ["create", "--dry-run=server", "--as=ann", "-o", "jsonpath={.spec.inputs}", "-f", "-"];
+    const { stdout, stderr } = await attempt("kubectl", args, { input: JSON.stringify(reusing(name)) });
+    return stdout + stderr;
+  }
+  async function grant(role: string, ...rule: string[]): Promise<void> {
+    await kubectl(["create", "role", role, "-n", namespace.name, ...rule]);
+    await kubectl(["create", "rolebinding", role, "-n", namespace.name, `--role=${role}`, "--user=ann"]);
+  }
+  // The authorizer sees a new role after a short delay.
+  const expectDryRun = (name: string) => expect.poll(() => dryRun(name), { timeout: 30_000 });
+
+  const denial = await dryRun("ship");
+  expect(denial).toContain("reusing WorkflowRun ship requires permission to get workflowruns");
+  expect(await dryRun("gone")).toBe(denial.replace("WorkflowRun ship", "WorkflowRun gone"));
+  const names = ["--resource-name=ship", "--resource-name=gone"];
+  await grant("read", "--verb=get", "--resource=workflowruns.kruntimes.io", ...names);
+  await expectDryRun("ship").toContain("requires permission to create runs");
+  await grant("run", "--verb=create", "--resource=runs.kruntimes.io");
+  await expectDryRun("ship").toContain('{"version":"1"}');
+  expect(await dryRun("other")).toContain("requires permission to get workflowruns");
+  expect(await dryRun("gone")).toContain("requires permission to get archivedworkflowruns");
+
+  const request = () => team.as("ann").of(workflowRuns).create(reusing("ship"));
+  await request();
+  expect((await team.untilJob("Suspended", "continued")).status?.reuse).toMatchObject({ confirmed: true });
+
+  await addUnavailableCopy("reused-runs.kruntimes.io", namespace.name);
+  await expect
+    .poll(() => request().catch(String), { timeout: 30_000 })
+    .toContain('failed calling webhook "reused-runs.kruntimes.io"');
+  await team.submit("without-reuse");
 });
 
 /**

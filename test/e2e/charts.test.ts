@@ -497,15 +497,15 @@ test("installation fails before changing anything if cert-manager is required bu
 });
 
 test.each([
-  [{}, ["/submitter", "/trim"]],
-  [{ trimRuns: false }, ["/submitter"]],
+  [{}, ["/submitter", "/reuse", "/trim"]],
+  [{ trimRuns: false }, ["/submitter", "/reuse"]],
   [{ clientCAConfigMap: "ca" }, []],
-  [{ clientCAConfigMap: "ca", trimRuns: true }, ["/submitter", "/trim"]],
+  [{ clientCAConfigMap: "ca", trimRuns: true }, ["/submitter", "/reuse", "/trim"]],
 ])("with the webhook values %j, the mutating webhooks are %j", async (webhook, paths) => {
   const { code, stdout } = await render("kruntimes", { webhook });
   expect(code).toBe(0);
   expect(stdout.includes("kind: MutatingWebhookConfiguration")).toBe(paths.length > 0);
-  expect([...new Set(stdout.match(/(?<=path: )\/(submitter|trim)$/gm))]).toEqual(paths);
+  expect([...new Set(stdout.match(/(?<=path: )\/(submitter|reuse|trim)$/gm))]).toEqual(paths);
 });
 
 test.each([

@@ -80,11 +80,11 @@ const sorted = (permissions: Iterable<string>) => [...new Set(permissions)].sort
 
 test("the webhook has exactly the permissions that its code needs", async () => {
   const { usedPermissions, deps } = arrange();
-  const { inSlices: _, mayUse, mayStart, mayRestore, workflowPage, ...reads } = liveLookups(() => deps.client, clock);
+  const { inSlices: _, mayUse, mayStart, mayGet, workflowPage, ...reads } = liveLookups(() => deps.client, clock);
   for (const read of Object.values(reads)) expect(await read(namespace, "a")).toBeUndefined();
   await workflowPage(namespace);
   await mayStart({ username: "ann", groups: [] }, namespace).catch(() => {});
-  await mayRestore({ username: "ann", groups: [] }, namespace, "a").catch(() => {});
+  await mayGet({ username: "ann", groups: [] }, namespace, { group: "g", plural: "things" }, "a").catch(() => {});
   await mayUse({ username: "ann", groups: [] }, namespace, "a").catch(() => {}); // the response is not meaningful
   await warn(deps, usedPermissions);
   expect(sorted(usedPermissions)).toEqual(sorted(chartPermissions("rbac/webhook.yaml")));

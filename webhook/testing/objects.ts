@@ -86,7 +86,7 @@ export const lookups = (overrides: Partial<Lookups>): Lookups => ({
   run: unexpected("a Run"),
   function: async () => undefined,
   mayUse: unexpected("a review"),
-  mayRestore: unexpected("a review"),
+  mayGet: unexpected("a review"),
   sessionSnapshot: unexpected("a SessionSnapshot"),
   ...overrides,
 });

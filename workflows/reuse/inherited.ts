@@ -1,6 +1,7 @@
 /** Completes the spec of a run that continues an earlier run. Clients and the admission webhook use the same rule. */
 
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { listOf } from "#util/list-of.ts";
 import { givenInputs } from "../inputs/run-inputs.ts";
 
 /**
@@ -25,4 +26,16 @@ export function inheritedSpec(
     ...(inherited.length > 0 && { inputs }),
     ...(scheduledTime !== undefined && { scheduledTime }),
   };
+}
+
+/** Without this check, a run whose spec nobody has completed would silently use defaults instead of the given inputs. */
+export function whyInputsAreMissing(
+  run: Pick<WorkflowRun, "spec" | "status">,
+  earlier: WorkflowRun,
+  declaredInputs: Iterable<string>,
+): string | undefined {
+  const isGiven = (name: string, to: typeof run) => Object.hasOwn(givenInputs(to), name);
+  const missing = [...declaredInputs].filter((name) => isGiven(name, earlier) && !isGiven(name, run));
+  if (missing.length === 0) return undefined;
+  return `WorkflowRun ${earlier.metadata.name} has values for ${listOf(missing)}, but the mutating webhook has not copied them; set them in spec.inputs`;
 }

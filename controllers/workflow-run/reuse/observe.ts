@@ -1,5 +1,6 @@
 /** Reports how far a run with `spec.reuse` has come with its plan. */
 
+import { callerOf } from "#api/artifacts/expiry.ts";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import { unknownUser } from "#api/kubernetes/identity.ts";
 import { sourceJobId } from "#api/sources/git.ts";
@@ -12,6 +13,7 @@ import { authorsOf } from "#workflows/gates/approvers.ts";
 import { comparingRuntime, sourceChanges, sourceOf } from "#workflows/reuse/compare-job.ts";
 import type { CompiledRun } from "#workflows/reuse/compiled-run.ts";
 import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
+import { whyInputsAreMissing } from "#workflows/reuse/inherited.ts";
 import { whyArtifactsAreLost } from "#workflows/reuse/obstacles.ts";
 import { planReuse } from "#workflows/reuse/plan.ts";
 import { memberOf } from "#workflows/values/values.ts";
@@ -26,6 +28,7 @@ interface Runs {
 /** Returns the run and the earlier run, or why they do not belong together. */
 export function runsOf({ run, source, earlier }: ObservedState, status: WorkflowRunFields): Runs | string | undefined {
   if (earlier === undefined || source.kind !== "plan" || !source.compiled.ok || !source.definition) return undefined;
+  if (callerOf(run) !== undefined) return "a called run cannot have spec.reuse; remove its owner reference";
   const subject = `WorkflowRun ${run.spec.reuse?.name}`;
   if (earlier.run === undefined) return `${subject} exists neither in the cluster nor in the archive`;
 
@@ -40,6 +43,9 @@ export function runsOf({ run, source, earlier }: ObservedState, status: Workflow
     return `${subject} has lost its saved Workflow, or is a GitHub workflow; start a run without reuse`;
 
   const { definition, compiled, inputs } = source;
+  const missing = whyInputsAreMissing(run, earlier.run, compiled.plan.inputs.keys());
+  if (missing !== undefined) return missing;
+
   const withStatus = { ...run, ...(run.status && { status: { ...run.status, ...status } }) };
   return { current: { run: withStatus, definition, plan: compiled.plan, inputs }, earlier: earlier.compiled };
 }

@@ -29,7 +29,8 @@ export async function create(context: Context, request: VerbRequest): Promise<Ve
     throw new StatusError(failure(500, "InternalError", "resourceVersion should not be set on objects to be created"));
   }
 
-  applyMutation(context, request, draft, undefined, warnings);
+  const mutating = applyMutation(context, request, draft, undefined, warnings);
+  if (mutating !== undefined) await mutating;
   const { generateName } = draft.metadata;
   const draws = draft.metadata.name === "" && generateName !== undefined ? maxNameAttempts : 0;
   if (draws > 0) draft.metadata.name = drawName(context, kind, namespace, generateName ?? "");

@@ -109,12 +109,15 @@ export function applyMutation(
   draft: Draft,
   oldObject: StoredObject | undefined,
   warnings: string[],
-): void {
+): void | Promise<void> {
   if (context.mutation === undefined || request.target.subresource !== undefined) return;
   const patch = context.mutation(
     admissionRequest(request, oldObject ? "UPDATE" : "CREATE", { object: draft, oldObject }, warnings),
   );
-  if (patch.length > 0) Object.assign(draft, applyJsonPatch(structuredClone(draft), parseJsonPatch(patch)));
+  const apply = (changes: readonly object[]) => {
+    if (changes.length > 0) Object.assign(draft, applyJsonPatch(structuredClone(draft), parseJsonPatch(changes)));
+  };
+  return patch instanceof Promise ? patch.then(apply) : apply(patch);
 }
 
 function admissionRequest(

@@ -74,7 +74,7 @@ export async function mutate(
     const { draft, warnings: unknown } = compute(old);
     const warnings = [...unknown];
     checkVersion(target, draft, old);
-    applyMutation(context, request, draft, old, warnings);
+    void applyMutation(context, request, draft, old, warnings);
     const next = prepareUpdate(target, draft, old);
     const pending = admitWrite(context, request, "UPDATE", { object: next, oldObject: old }, warnings);
     if (pending !== undefined) {

@@ -6,7 +6,7 @@
 - apiGroups: [kruntimes.io]
   resources: [workflows]
   verbs: [list]
-# To check the inputs of a Retry of an archived run.
+# To check the inputs of a Retry of an archived run, and to copy them to a run that reuses it.
 - apiGroups: [archive.kruntimes.io]
   resources: [archivedworkflowruns/record]
   verbs: [get]

@@ -64,6 +64,10 @@ webhooks:
 {{- $setsSource := "object.spec.?source.?artifact.hasValue() && (request.operation == 'CREATE' || object.spec.?source.?artifact != oldObject.spec.?source.?artifact)" }}
 {{- $hasSource := "has(%[1]s) && has(%[1]s.workflows) && %[1]s.workflows.exists(name, has(%[1]s.workflows[name].source))" }}
 {{- $submitsSource := printf "(%s) || (%s)" (printf $hasSource "object.spec.trial") (printf $hasSource "object.spec.github") }}
+{{- /* Only the webhook can check whether a user may read the reused run. */}}
+{{- $controller := include "kruntimes.username" (dict "root" . "component" "controller") }}
+{{- $fromUser := dict "name" "not-the-controller" "expression" (printf "request.userInfo.username != '%s'" $controller) }}
+{{- $reuses := "has(object.spec.reuse) || (has(object.spec.onlyJobs) && has(object.metadata.ownerReferences))" }}
 {{- $cannotRead := dict "name" "cannot-read-artifacts" "expression" "!authorizer.group('kruntimes.io').resource('runs').namespace(request.namespace).check('create').allowed()" }}
 {{- $webhooks = concat $webhooks (list
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
@@ -80,6 +84,8 @@ webhooks:
     "matchConditions" (list (dict "name" "sets-a-source" "expression" $setsSource) $cannotRead))
   (dict "name" "submitted-sources.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowruns")
     "matchConditions" (list (dict "name" "submits-a-source" "expression" $submitsSource) $cannotRead))
+  (dict "name" "reused-runs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "workflowruns")
+    "matchConditions" (list (dict "name" "reuses-a-run" "expression" $reuses) $fromUser))
   (dict "name" "saved-workspaces.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "persistentworkspaces")
     "matchConditions" (list (dict "name" "saves-or-restores" "expression" "request.operation == 'CREATE' ? has(object.spec.restoreFrom) : object.spec.?save != oldObject.spec.?save")))
   (dict "name" "inline-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "UPDATE") "resources" (list "workflowruns")
@@ -107,7 +113,6 @@ webhooks:
 {{- end }}
 {{- if include "kruntimes.webhook.mutates" . }}
 {{- $trims := or (kindIs "invalid" .Values.webhook.trimRuns) .Values.webhook.trimRuns }}
-{{- $controller := include "kruntimes.username" (dict "root" . "component" "controller") }}
 {{- $unrecorded := printf "request.userInfo.username != '%s'" $controller }}
 {{- if $trims }}{{ $unrecorded = printf "%s && !(request.resource.resource in ['runs', 'workflowruns'])" $unrecorded }}{{ end }}
 ---
@@ -158,6 +163,24 @@ webhooks:
         resources: [workflowactions]
     matchConditions:
       {{- toYaml (list $changed) | nindent 6 }}
+  {{- $_ := set $service "path" "/reuse" }}
+  # Without this webhook, validation rejects a run that lacks the inputs or the scheduled time of the run that it reuses.
+  - name: reused-inputs.kruntimes.io
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    timeoutSeconds: 5
+    failurePolicy: Ignore
+    clientConfig:
+      {{- toYaml $client | nindent 6 }}
+    rules:
+      - apiGroups: [kruntimes.io]
+        apiVersions: [v1alpha1]
+        scope: Namespaced
+        operations: [CREATE]
+        resources: [workflowruns]
+    matchConditions:
+      - name: reuses-a-run
+        expression: has(object.spec) && has(object.spec.reuse)
   {{- if $trims }}
   {{- $_ := set $service "path" "/trim" }}
   # This webhook also records the submitter of a new object.
