@@ -27,6 +27,7 @@ import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./child
 import { createGroups } from "./concurrency/groups.ts";
 import { moveEvents } from "./job/move-events.ts";
 import { debounceMs, idlesSlot, isRoutine, isWide } from "./pace.ts";
+import { inheritMetadata } from "./reuse/inherit.ts";
 import { withEarlierRun } from "./reuse/with-earlier-run.ts";
 import { advancing } from "./run/advance.ts";
 import { type EarlierWork, type ObservedState, planIn, type Source } from "./run/context.ts";
@@ -274,7 +275,7 @@ export function createWorkflowRunController(
     // A run can have very many finished Runs, and only a Retry needs all of them.
     const neededRuns = isRetried ? informers.runs.byIndex("owner", uid) : ownRuns;
     return {
-      run,
+      run: await inheritMetadata(deps, informers, run, earlier?.run),
       source,
       ...(earlier && { earlier }),
       honorsDeprecated: settings.deprecatedFields !== "ignore",

@@ -1,0 +1,56 @@
+/** Computes the labels and annotations that a run takes from the run that it reuses. */
+
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { mergeExecs, recordedExecs } from "#api/workflows/exec-records.ts";
+import { isTrial } from "#api/workflows/trials.ts";
+import { memberOf } from "../values/values.ts";
+
+type Entries = Record<string, string>;
+type Entry = readonly [key: string, value: string | undefined];
+
+/** Returns the entries that the run does not have yet, or undefined if it has all of them. */
+export function inheritedMetadata(
+  run: WorkflowRun,
+  earlier: WorkflowRun,
+): { readonly labels: Entries; readonly annotations: Entries } | undefined {
+  const execs = mergeExecs(recordedExecs(run), recordedExecs(earlier));
+  const wantedAnnotations: Entry[] = [
+    inputMarks(annotations.untrustedInputs, run, earlier),
+    inputMarks(annotations.senderText, run, earlier),
+    [annotations.execs, execs.length > 0 ? JSON.stringify(execs) : undefined],
+  ];
+  const wantedLabels = inheritedLabels(run).map((key): Entry => [key, earlier.metadata.labels?.[key]]);
+
+  const change = {
+    labels: missingFrom(run.metadata.labels, wantedLabels),
+    annotations: missingFrom(run.metadata.annotations, wantedAnnotations),
+  };
+  return Object.values(change).some((entries) => Object.keys(entries).length > 0) ? change : undefined;
+}
+
+function missingFrom(actual: Readonly<Entries> | undefined, wanted: readonly Entry[]): Entries {
+  return Object.fromEntries(
+    wanted.flatMap(([key, value]) => (value === undefined || actual?.[key] === value ? [] : [[key, value]])),
+  );
+}
+
+function inheritedLabels(run: WorkflowRun): string[] {
+  if (isTrial(run)) return [];
+  // A request whose plan is rejected must not count as a failure of the schedule.
+  const ofSchedule = run.status?.reuse?.jobs === undefined ? [] : [labels.schedule, labels.scheduleId];
+  // The backfill label cannot wait, because it decides how the run joins its concurrency group.
+  return [labels.workflow, labels.backfill, ...ofSchedule];
+}
+
+/** Extends an annotation whose items begin with the name of an input. An input with another value is the user's own. */
+function inputMarks(key: string, run: WorkflowRun, earlier: WorkflowRun): Entry {
+  const marksOf = ({ metadata }: WorkflowRun) => metadata.annotations?.[key]?.split(",") ?? [];
+  const isCarriedOver = (mark: string) => {
+    const [input = ""] = mark.split(":");
+    return memberOf(run.spec.inputs, input) === memberOf(earlier.spec.inputs, input);
+  };
+
+  const inherited = marksOf(earlier).filter(isCarriedOver);
+  return [key, inherited.length > 0 ? [...new Set([...inherited, ...marksOf(run)])].join(",") : undefined];
+}
