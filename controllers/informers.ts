@@ -21,6 +21,7 @@ import {
 import { isTerminal } from "#api/runs/spec.ts";
 import { annotatedGroups, inheritedGroups } from "#api/workflows/concurrency-groups.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { originUids } from "#api/workflows/reuse.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
 import { dependsOnStore } from "#api/workspaces/save.ts";
@@ -169,6 +170,7 @@ export function createInformers(deps: ControllerDeps) {
         owner: controllerOf,
         uid: (run) => inNamespace(run, run.metadata.uid),
         workflow: (run) => (isTrial(run) ? [] : inNamespace(run, run.spec.workflowRef?.name)),
+        origin: (run) => originUids(run).flatMap((uid) => inNamespace(run, uid)),
         group: groupsOf,
         hasSavedJob: (run) => (savedJobsOf(run).length > 0 ? namespace(run) : []),
         waitsForGroup: (run) =>

@@ -2,7 +2,8 @@
 
 import { listOf } from "#util/list-of.ts";
 import type { PlannedJob } from "../kinds/workflow-reuse.ts";
-import type { WorkflowRunStatus } from "../kinds/workflow-run.ts";
+import type { WorkflowRun, WorkflowRunStatus } from "../kinds/workflow-run.ts";
+import { hasEnded } from "./phases.ts";
 
 type Status = Pick<WorkflowRunStatus, "reuse" | "jobs">;
 
@@ -27,3 +28,20 @@ export function outdatedWarning(status: Status | undefined): string | undefined 
   const changes = new Set(outdated.flatMap((job) => job.changes ?? []));
   return `the results of ${listOf(ids, ids.length)} come from an earlier run, before changes to ${listOf(changes)}`;
 }
+
+/** Returns the UIDs of the earlier runs that have the Runs of a run's adopted jobs, or may still provide them. */
+export function originUids({ spec, status }: Pick<WorkflowRun, "spec" | "status">): string[] {
+  if (spec.reuse === undefined) return [];
+
+  const isPlanning = status?.reuse?.confirmed !== true && !hasEnded(status?.phase);
+  const reused = isPlanning ? (status?.reuse?.uid ?? spec.reuse.uid) : undefined;
+  const origins = Object.values(status?.jobs ?? {}).map(({ origin }) => origin?.uid);
+  return [...new Set([reused, ...origins])].filter((uid) => uid !== undefined);
+}
+
+/** Returns the names of the called runs that a run has adopted. Their origins still own them. */
+export const adoptedCalls = ({ status }: Pick<WorkflowRun, "status">): string[] =>
+  Object.values(status?.jobs ?? {}).flatMap(({ origin, workflowRunName }) => (origin && workflowRunName) ?? []);
+
+export const describeLostLog = (origin: string): string =>
+  `the job ran in WorkflowRun ${origin}, which was deleted with its logs; the job's outputs and artifacts are not affected`;

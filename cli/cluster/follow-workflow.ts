@@ -1,6 +1,7 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { describeLostLog } from "#api/workflows/reuse.ts";
 import { isComparison } from "#api/workflows/shown-jobs.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart, type LogItem } from "#sdk/logs/logs.ts";
@@ -163,8 +164,8 @@ async function showStep(step: StepRun, display: Display, cluster: ClusterContext
     }
   } catch (thrown) {
     if (signal.aborted || (unconfirmed && isMissing(thrown))) return;
-    const error = await clusterError(thrown, cluster);
-    display.note(`Cannot show the output of ${label}: ${errorMessage(error)}`);
+    const lost = step.origin && isMissing(thrown) ? describeLostLog(step.origin) : undefined;
+    display.note(`Cannot show the output of ${label}: ${lost ?? errorMessage(await clusterError(thrown, cluster))}`);
   }
 }
 

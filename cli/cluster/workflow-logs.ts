@@ -1,6 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { describeLostLog } from "#api/workflows/reuse.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import type { LogItem, RunLogOptions } from "#sdk/logs/logs.ts";
@@ -60,13 +61,9 @@ export async function showWorkflowLogs(
   }
   const startedSteps = await readSteps(run, cluster);
   const isWanted = (step: StepRun) =>
-    (job === undefined || `${step.job}.`.startsWith(`${job}.`)) &&
-    (!failed || (!step.earlier && startedSteps.failed.has(step.runName)));
+    isOfJob(step.job, job) && (!failed || (!step.earlier && startedSteps.failed.has(step.runName)));
   const batchJobs = Object.entries(run.status?.jobs ?? {}).filter(
-    ([id, { batchName, phase }]) =>
-      batchName !== undefined &&
-      `${id}.`.startsWith(job === undefined ? "" : `${job}.`) &&
-      (!failed || phase === "Failed"),
+    ([id, { batchName, phase }]) => batchName !== undefined && isOfJob(id, job) && (!failed || phase === "Failed"),
   );
   for (const [id, { batchName }] of batchJobs) {
     const command = `${cluster.env.invokedAs} batch results ${batchName} -n ${namespace}${failed ? " --failed" : ""}`;
@@ -77,6 +74,8 @@ export async function showWorkflowLogs(
   }
   const printer = new Printer({ ...options, follow }, { timestamps, isWanted }, cluster);
   if (attempt === undefined) reportMissing(run, startedSteps, cluster);
+  const lostCalls = startedSteps.missingCalls.filter((call) => !failed && isOfJob(call.job, job));
+  for (const call of lostCalls) printer.reportLost(call.job, call.origin);
   const steps = ofAttempt(startedSteps.steps, attempt);
   if (follow) await followStepLogs(run, steps, attempt, printer, cluster);
   else for (const step of steps) await printer.show(step);
@@ -84,12 +83,15 @@ export async function showWorkflowLogs(
   // The jobs may have failed while their logs were followed.
   const latest = follow ? await ignoreNotFound(client.of(workflowRuns).get({ name, namespace })) : run;
   for (const [id, { batchName, phase }] of Object.entries(latest?.status?.jobs ?? {})) {
-    const isSelected = `${id}.`.startsWith(job === undefined ? "" : `${job}.`) && attempt === undefined;
+    const isSelected = isOfJob(id, job) && attempt === undefined;
     const lines = batchName && phase === "Failed" && isSelected ? await readErrorLines(batchName, cluster) : [];
     if (lines.length > 0) cluster.env.out.write(`Failed items of job ${id}:\n${lines.join("\n")}\n`);
   }
   return printer.code;
 }
+
+/** Whether an ID is the selected job or one of its instances. */
+const isOfJob = (id: string, job: string | undefined): boolean => job === undefined || `${id}.`.startsWith(`${job}.`);
 
 const ofAttempt = (steps: readonly StepRun[], attempt: number | undefined): readonly StepRun[] =>
   attempt === undefined ? steps : steps.filter((step) => step.attempt === attempt);
@@ -197,6 +199,7 @@ class Printer {
     } catch (thrown) {
       if (env.interrupted.aborted) return;
       if (step.unconfirmed && isMissing(thrown)) return;
+      if (step.origin !== undefined && isMissing(thrown)) return this.reportLost(label, step.origin);
       const error = await clusterError(thrown, this.#cluster);
       if (!(error instanceof CliError)) throw error;
       this.code = exitCodes.failed;
@@ -206,6 +209,12 @@ class Printer {
       }
       printError(env, new CliError(`cannot show the output of ${label}: ${error.message}`));
     }
+  }
+
+  /** Reports the log of an adopted job, which was deleted with the run in which the job ran. */
+  reportLost(label: string, origin: string): void {
+    this.code = exitCodes.failed;
+    printError(this.#cluster.env, new CliError(`cannot show the output of ${label}: ${describeLostLog(origin)}`));
   }
 
   /** Reports, in one line, the logs that were deleted with their Pods. */

@@ -3,6 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { originUids } from "#api/workflows/reuse.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { size } from "#sdk/text.ts";
@@ -32,7 +33,13 @@ export const addWorkflowUsage: AddCommand = (parent, env, end) => {
             const owners = [run, ...(await readUsedRuns(run, cluster)).values()];
             const steps = isFromArchive(run)
               ? (await readArchivedFamily(client, run.metadata)).runs
-              : await listSteps(owners, cluster);
+              : [
+                  ...(await listSteps(
+                    owners.map(({ metadata }) => metadata.uid),
+                    cluster,
+                  )),
+                  ...(await adoptedSteps(run, cluster)),
+                ];
             const rows = steps.toSorted((a, b) => orderOf(a).localeCompare(orderOf(b))).map(rowOf);
             env.out.write(`${tableLines(["JOB", "STEP", "CPU TIME", "PEAK MEMORY", "RUN"], rows).join("\n")}\n`);
             for (const note of omissions(owners, steps)) env.err.write(`krt: ${note}\n`);
@@ -51,14 +58,21 @@ export const addWorkflowUsage: AddCommand = (parent, env, end) => {
   ]);
 };
 
-async function listSteps(owners: readonly WorkflowRun[], { client, namespace }: ClusterContext): Promise<Run[]> {
+async function listSteps(ownerUids: readonly string[], { client, namespace }: ClusterContext): Promise<Run[]> {
   const steps: Run[] = [];
   // A selector for hundreds of called runs would exceed the length of a URL.
-  for (let at = 0; at < owners.length; at += 50) {
-    const labelSelector = `${labels.workflowRunUID} in (${owners.slice(at, at + 50).map(({ metadata }) => metadata.uid)})`;
+  for (let at = 0; at < ownerUids.length; at += 50) {
+    const labelSelector = `${labels.workflowRunUID} in (${ownerUids.slice(at, at + 50)})`;
     steps.push(...(await listAll(client.of(runs), { namespace, labelSelector })).items);
   }
   return steps;
+}
+
+/** The Runs of adopted jobs belong to earlier runs. */
+async function adoptedSteps(run: WorkflowRun, cluster: ClusterContext): Promise<Run[]> {
+  const steps = Object.values(run.status?.jobs ?? {}).flatMap((job) => job.steps ?? []);
+  const names = new Set(steps.flatMap((step) => step.steps ?? [step]).map(({ runName }) => runName));
+  return (await listSteps(originUids(run), cluster)).filter(({ metadata }) => names.has(metadata.name));
 }
 
 /** Describes the jobs whose usage is missing from the table. */

@@ -1,10 +1,12 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { archivable, archivedResource } from "#api/archive/api.ts";
+import { workflowRuns } from "#api/resources.ts";
 import { Closed, Flag, Text } from "#api/schema/contract.ts";
 import { listArchived, readArchivedFamily } from "#kube/archive-client.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
+import { readAdoptedRuns } from "#sdk/workflows/adopted-runs.ts";
 import type { CallerOf } from "./authentication.ts";
 import { trimForList } from "./resources.ts";
 
@@ -71,6 +73,21 @@ export function addArchiveRoutes(app: FastifyInstance, callerOf: CallerOf): void
       const { client } = await callerOf(request);
       const { calledRuns, runs } = await readArchivedFamily(client, request.params);
       return { calledRuns: [...calledRuns], runs: runs.map((run) => trimForList("runs", run)) };
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/adopted-runs/:namespace/:name",
+      operationId: "listAdoptedRuns",
+      summary: "Returns the called runs that a WorkflowRun has adopted, from the cluster or the archive",
+      responses: { 200: { description: "The WorkflowRuns.", schema: Objects } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      return readAdoptedRuns(await client.of(workflowRuns).get(request.params), client);
     },
   );
 }

@@ -23,6 +23,7 @@ import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import type { Metric } from "#process/metrics.ts";
 import { parseTime } from "#util/time.ts";
+import { earlierRecordUids, withAdopted } from "./adopted.ts";
 import { collectRecord, isSettled, missingParts, trim } from "./collect.ts";
 import { withFinalStatus } from "./deleted-run.ts";
 import type { IdentityTracker } from "./identity.ts";
@@ -66,12 +67,12 @@ export function createArchiver(
   const maintenance = createMaintenance(deps, identity, {
     onTurnedOff: settings.onTurnedOff,
     retentionSeconds: settings.retentionSeconds,
-    // Only the original record refers to the logs of the jobs that a restored run has kept, until that run is archived
-    // too.
+    // Until a restored or reusing run is archived too, only earlier records refer to the logs of the jobs that it kept.
     keptUids: () =>
-      [...informers.workflowRuns.values()].flatMap((run) =>
-        ownerOf(run) === undefined ? (run.status?.restoredFrom?.uid ?? []) : [],
-      ),
+      [...informers.workflowRuns.values()].flatMap((run) => {
+        if (ownerOf(run) !== undefined) return [];
+        return isArchived(run) ? (run.status?.restoredFrom?.uid ?? []) : earlierRecordUids(run);
+      }),
     onRecovery() {
       for (const run of waiting()) controller.enqueue(keyOf(run));
     },
@@ -183,7 +184,7 @@ export function createArchiver(
       const originUid = run.status?.restoredFrom?.uid;
       const origin = originUid ? await to.find(scope.uid, { kind: "WorkflowRun", uid: originUid }) : undefined;
       const merged = mergeRecords(origin && { ...origin, calledRuns: [] }, withFinalStatus(record, clock.now()));
-      await to.put(scope.uid, merged, await identity.expected());
+      await to.put(scope.uid, await withAdopted(merged, informers, to, scope.uid), await identity.expected());
       // Record the new revision before the run can leave the cluster, so that a backup without this run is recognized.
       await identity.verify();
     } catch (error) {

@@ -17,6 +17,7 @@ import { after, done, type Outcome } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
+import { isReused } from "./reused-runs.ts";
 import { hasUnreportedActions, isStillNeeded, workflowRunTtl } from "./workflow-runs.ts";
 
 /** An object that is deleted some time after its end. */
@@ -117,7 +118,11 @@ export function createBatchTtl(deps: ControllerDeps, informers: Informers): Cont
   const finishedAt = (batch: Batch) => (isBatchDone(batch) ? parseTime(batch.status?.completionTime) : undefined);
   return createTtl("batch-ttl", deps, batches, informers.batches, {
     finishedAt,
-    mustWait: (batch) => isHeld(deps, informers, familyOf(informers).parentOf(batch)),
+    mustWait(batch) {
+      const { parentOf, rootOf } = familyOf(informers);
+      const parent = parentOf(batch);
+      return parent !== undefined && (isHeld(deps, informers, parent) || isReused(deps, informers, rootOf(parent)));
+    },
   });
 }
 

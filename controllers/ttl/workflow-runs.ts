@@ -8,6 +8,7 @@ import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { isNeededBySchedule } from "#controllers/workflow-schedule/decide.ts";
 import { runTtl } from "#workflows/runs/run-ttl.ts";
+import { isReused } from "./reused-runs.ts";
 
 /** Returns the stored Workflow to whose history a run belongs. */
 export const workflowOf = ({ workflows }: Informers, { metadata, spec }: WorkflowRun): Workflow | undefined =>
@@ -20,6 +21,8 @@ export const workflowRunTtl = (informers: Informers, run: WorkflowRun): number |
 /** The results of these WorkflowActions exist only in the run until they are reported. */
 export const hasUnreportedActions = ({ status }: WorkflowRun): boolean => (status?.appliedActions ?? []).length > 0;
 
-/** Whether the archive or the schedule still needs a finished run. */
+/** Whether the archive, a later run or the schedule still needs a finished run. */
 export const isStillNeeded = (deps: ControllerDeps, informers: Informers, run: WorkflowRun): boolean =>
-  isHeld(deps, informers, run) || isNeededBySchedule(workflowOf(informers, run), run, deps.clock.now());
+  isHeld(deps, informers, run) ||
+  isReused(deps, informers, run) ||
+  isNeededBySchedule(workflowOf(informers, run), run, deps.clock.now());

@@ -12,6 +12,7 @@ import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { overridesHistoryLimits, type RetentionSettings } from "#controllers/retention/plan.ts";
 import { recordEvent } from "#controllers/status-events.ts";
+import { isReused } from "#controllers/ttl/reused-runs.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
@@ -121,14 +122,14 @@ export function createWorkflowSchedule(
     );
   }
 
-  /** Like {@link decide}, but keeps the runs that the archive still needs. */
+  /** Like {@link decide}, but keeps the runs that the archive or a later run still needs. */
   function plan(entry: Entry, runs: readonly WorkflowRun[], now: number): Decision {
     const decision = decide(entry, runs, {
       now,
       hasDefaultLimits,
       cleanupWaitMs: () => cleanupWaitMs(informers, entry.workflow),
     });
-    const remove = decision.remove.filter((run) => !isHeld(deps, informers, run));
+    const remove = decision.remove.filter((run) => !isHeld(deps, informers, run) && !isReused(deps, informers, run));
     return { ...decision, remove, isWaiting: decision.isWaiting || remove.length < decision.remove.length };
   }
 

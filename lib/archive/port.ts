@@ -6,7 +6,10 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
 
-/** A finished top-level WorkflowRun and the objects that belong to it, as the API server last returned them. */
+/**
+ * A finished top-level WorkflowRun and the objects that belong to it, as the API server last returned them. The objects
+ * of adopted jobs are included, although their owner is an earlier run.
+ */
 export interface ArchiveRecord {
   readonly workflowRun: WorkflowRun;
   /** The Workflows and Actions that the run used. Absent if its jobs are inline and use none. */

@@ -4,6 +4,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { ApiStatus } from "#api/meta.ts";
+import { adoptedCalls } from "#api/workflows/reuse.ts";
 import type { PlannedJob } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";
 import { planKey, type RunFamily } from "../model/job-tree.ts";
@@ -39,7 +40,11 @@ export function useFamily(run: WorkflowRun, pinnedJob: string | undefined): Live
   const third = useChildren(namespace, [...second.objects.values()]);
   const fourth = useChildren(namespace, [...third.objects.values()]);
   const levels = [second, third, fourth];
-  const called = archived?.value?.calledRuns ?? levels.flatMap(({ objects }) => [...objects.values()]);
+  const adoptedPath = pathTo("adopted-runs", namespace, run.metadata.name);
+  const adoptedPaths = !isArchived && adoptedCalls(run).length > 0 ? [adoptedPath] : [];
+  const adopted = useFetched<WorkflowRun[]>(adoptedPaths).get(adoptedPath);
+  const live = levels.flatMap(({ objects }) => [...objects.values()]);
+  const called = archived?.value?.calledRuns ?? [...(adopted?.value ?? []), ...live];
   const retried = (isArchived ? [] : [run, ...called]).filter(
     ({ status }) => (status?.jobs?.[pinnedJob ?? ""]?.attempts?.length ?? 0) > 0,
   );
@@ -66,12 +71,13 @@ export function useFamily(run: WorkflowRun, pinnedJob: string | undefined): Live
       inputs: inputs?.value ?? ((run.status?.inputs ?? run.spec.inputs ?? {}) as Record<string, unknown>),
       isLoaded:
         (!isArchived || archived !== undefined) &&
+        (adoptedPaths.length === 0 || adopted !== undefined) &&
         planPaths.values().every((path) => plans.has(path)) &&
         levels.every((level) => level.synced || level.error),
-      archiveError: archived?.error,
+      archiveError: archived?.error ?? adopted?.error,
       error: [...levels, stepRuns].find(({ error }) => error !== undefined)?.error,
     }),
-    [run, ...levels, stepRuns, plans, inputs, archived],
+    [run, ...levels, stepRuns, plans, inputs, archived, adopted],
   );
 }
 

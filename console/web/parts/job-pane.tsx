@@ -4,6 +4,7 @@ import { isFromArchive } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { displayPhase, isInQueue, queuedMsOf } from "#api/workflows/job-times.ts";
 import { isUnconfirmed } from "#api/workflows/phases.ts";
+import { describeLostLog } from "#api/workflows/reuse.ts";
 import { stepMessage } from "#api/workflows/summary.ts";
 import type { Permissions } from "#console/protocol.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
@@ -106,12 +107,16 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
   );
 }
 
+const whyLogIsLost = ({ origin }: JobNode["status"]): string | undefined =>
+  origin && `There is no log, because ${describeLostLog(origin.name)}.`;
+
 function whyEmpty({ status, latest, needs = [], called }: JobNode): string {
   const { phase, message, workflowRunName, startTime } = status;
   if (status !== latest && startTime !== undefined) return "This attempt ran no steps, or its Runs have been deleted.";
   if (called?.status?.message !== undefined) return called.status.message;
   if (message !== undefined) return message;
-  if (workflowRunName !== undefined) return `The jobs of WorkflowRun ${workflowRunName} are not available.`;
+  if (workflowRunName !== undefined)
+    return whyLogIsLost(status) ?? `The jobs of WorkflowRun ${workflowRunName} are not available.`;
   if (status.batchName !== undefined) return `The items of this job run in Batch ${status.batchName}.`;
   if (phase === "Waiting" && needs.length > 0) return `This job starts after ${needs.join(", ")}.`;
   return "No step of this job has started.";
@@ -173,6 +178,7 @@ function StepLog({ job, step, links }: Pick<Props, "job" | "links"> & { readonly
           topic={{ namespace: job.owner.metadata.namespace ?? "", name: runName, attempt }}
           line={numberIn(query.line)}
           failed={phase === "Failed" || attempt < last}
+          whyMissing={whyLogIsLost(job.status)}
           onLine={(line) => route(links.toLog(job, step, line, attempt), true)}
         />
       </div>

@@ -32,10 +32,12 @@ interface Props {
    * line.
    */
   readonly failed?: boolean;
+  /** Replaces the error if the Run does not exist. */
+  readonly whyMissing?: string | undefined;
 }
 
 /** A growing log. Only the visible lines are rendered, so it stays fast with many lines. */
-export function LogView({ topic, line, onLine, failed = false }: Props) {
+export function LogView({ topic, line, onLine, failed = false, whyMissing }: Props) {
   const log = useLog(topic);
   const { content, version } = log;
   const box = useRef<HTMLDivElement>(null);
@@ -130,6 +132,7 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
 
   const hit = hits.indexOf(cursor?.number ?? 0);
   const count = content.count;
+  const missingNotice = log.error?.code === 404 ? whyMissing : undefined;
   const isLive = !log.ended && log.error === undefined && outage.value === undefined;
   const counted = search === "" ? `${count} line${count === 1 ? "" : "s"}` : `${hit + 1} of ${hits.length}`;
   const first = Math.max(0, indexAt(scrollTop) - overscanLines);
@@ -144,7 +147,8 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
         onSearch={setSearch}
         onStep={(by) => reveal(hits.at(by === 1 ? (hit + 1) % hits.length : Math.max(hit, 0) - 1))}
       />
-      {log.error !== undefined && <ErrorMessage error={log.error} />}
+      {missingNotice !== undefined && <p class="notice">{missingNotice}</p>}
+      {log.error !== undefined && missingNotice === undefined && <ErrorMessage error={log.error} />}
       <div
         class={wrapsLines.value ? "lines wrap" : "lines"}
         ref={box}

@@ -16,8 +16,9 @@ export interface StartedCall {
   readonly childPlan: WorkflowPlan;
 }
 
+/** An archive record also has the adopted calls, which belong to an earlier run and must never be continued. */
 export const calledRunOf = (job: JobStatus | undefined, calledRuns: readonly WorkflowRun[]): WorkflowRun | undefined =>
-  calledRuns.find(({ metadata }) => metadata.name === calledRunName(job));
+  job?.origin ? undefined : calledRuns.find(({ metadata }) => metadata.name === calledRunName(job));
 
 /** Yields the unsuccessful jobs of the retry set that have started a child run. */
 export function* startedCalls(context: AttemptContext): Generator<StartedCall> {

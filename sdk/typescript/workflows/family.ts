@@ -9,6 +9,7 @@ import type { ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
+import { readAdoptedRuns } from "./adopted-runs.ts";
 import { type Family, hasEarlierAttempts } from "./step-runs.ts";
 import { childrenOf, usesWorkflows } from "./used-runs-watch.ts";
 
@@ -38,7 +39,10 @@ export async function readFamily(
     };
     return (await Promise.all(parents.map(read))).flat();
   };
-  const family: { runs: Run[]; workflowRuns: WorkflowRun[] } = { runs: [], workflowRuns: [] };
+  const family: { runs: Run[]; workflowRuns: WorkflowRun[] } = {
+    runs: [],
+    workflowRuns: await readAdoptedRuns(run, client),
+  };
   let parents = [run];
   for (let level = 0; level < maxLevels && parents.length > 0; level++) {
     const [ownRuns, used] = await Promise.all([

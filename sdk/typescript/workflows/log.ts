@@ -3,6 +3,7 @@ import { PassThrough } from "node:stream";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { describeLostLog } from "#api/workflows/reuse.ts";
 import { withArchive } from "#kube/archive-client.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import type { LogOptions, OutputItem } from "#sdk/cluster/handle.ts";
@@ -24,7 +25,8 @@ export async function* readWorkflowLog(
 ): AsyncGenerator<OutputItem> {
   const { client, namespace } = context;
   const run = await withArchive(client).of(workflowRuns).get({ name, namespace }, signal);
-  const { steps: startedSteps } = stepRuns(run, await readFamily(run, context));
+  const { steps: startedSteps, missingCalls } = stepRuns(run, await readFamily(run, context));
+  for (const { job, origin } of missingCalls) yield unreadable([job], 1, describeLostLog(origin), context);
   if (!follow || hasEnded(run.status?.phase)) {
     for (const step of startedSteps) yield* readStepLog(step, context, { follow: false, signal });
     yield* summaryNotice(run, context);
@@ -63,7 +65,7 @@ function* summaryNotice(run: WorkflowRun | undefined, { clock }: ClientContext):
 
 /** If a step's log cannot be read, yields a message instead, so that the other logs are still shown. */
 async function* readStepLog(
-  { runName, path, attempt, unconfirmed }: StepRun,
+  { runName, path, attempt, unconfirmed, origin }: StepRun,
   context: ClientContext,
   options: LogOptions,
 ): AsyncGenerator<OutputItem> {
@@ -73,7 +75,11 @@ async function* readStepLog(
   } catch (error) {
     if (options.signal?.aborted || (unconfirmed && isNotFound(error))) return;
     if (!(error instanceof StatusError)) throw error;
-    const time = new Date(context.clock.now()).toISOString();
-    yield { step: path, attempt, time, stream: "system", message: `the output cannot be read: ${error.message}` };
+    yield unreadable(path, attempt, origin && isNotFound(error) ? describeLostLog(origin) : error.message, context);
   }
+}
+
+function unreadable(step: readonly string[], attempt: number, reason: string, { clock }: ClientContext): OutputItem {
+  const time = new Date(clock.now()).toISOString();
+  return { step, attempt, time, stream: "system", message: `the output cannot be read: ${reason}` };
 }

@@ -28,6 +28,8 @@ export interface StepRun {
   readonly earlier: boolean;
   /** The Run may not exist yet, because a status names it before it is created. */
   readonly unconfirmed: boolean;
+  /** The earlier WorkflowRun that owns the Run, if its job was adopted. */
+  readonly origin?: string | undefined;
 }
 
 /** The Runs of a WorkflowRun's steps. */
@@ -36,6 +38,8 @@ export interface StepRuns {
   readonly steps: readonly StepRun[];
   /** Descriptions of the earlier attempts that started and have no Runs now. */
   readonly missingAttempts: readonly string[];
+  /** The adopted jobs whose called runs were not found. */
+  readonly missingCalls: readonly { readonly job: string; readonly origin: string }[];
 }
 
 /**
@@ -48,8 +52,18 @@ export function stepRuns(run: WorkflowRun, family: Family, order?: readonly stri
   const steps: StepRun[] = [];
   const missingAttempts: string[] = [];
   collect(run, { family, steps, missingAttempts, path: [], earlier: false }, order);
-  return { steps, missingAttempts: [...new Set(missingAttempts)] };
+
+  const missingCalls = Object.entries(run.status?.jobs ?? {}).flatMap(([job, status]) =>
+    status.origin && status.workflowRunName && !adoptedCallOf(status, family)
+      ? { job, origin: status.origin.name }
+      : [],
+  );
+  return { steps, missingAttempts: [...new Set(missingAttempts)], missingCalls };
 }
+
+/** The owner and the labels of an adopted call refer to the earlier run, so only its name identifies it. */
+const adoptedCallOf = ({ origin, workflowRunName }: Partial<JobStatus>, family: Family): WorkflowRun | undefined =>
+  origin && family.workflowRuns.find(({ metadata }) => metadata.name === workflowRunName);
 
 /** Reports whether any job of a WorkflowRun is past its first attempt. */
 export function hasEarlierAttempts({ status }: WorkflowRun): boolean {
@@ -67,6 +81,7 @@ interface Walk {
   readonly earlier: boolean;
   /** The top-level job and its attempt. Absent at the top level. */
   readonly top?: { readonly job: string; readonly attempt: number };
+  readonly origin?: string | undefined;
 }
 
 interface Children {
@@ -90,8 +105,16 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
   const children: Children = { runs, workflowRuns, asCreated };
   for (const id of jobIds([...order, ...Object.keys(jobs), ...asCreated.map(({ job }) => job)])) {
     collectJob(run, id, children, walk);
+    collectAdoptedCall(id, jobs[id] ?? {}, walk);
     collectMissingAttempts(jobs, id, asCreated, walk);
   }
+}
+
+/** Only a top-level run adopts jobs, and an adopted job is always in its first attempt. */
+function collectAdoptedCall(id: string, status: Partial<JobStatus>, walk: Walk): void {
+  const called = walk.top === undefined ? adoptedCallOf(status, walk.family) : undefined;
+  if (called === undefined) return;
+  collect(called, { ...walk, path: [id], top: { job: id, attempt: 1 }, origin: status.origin?.name });
 }
 
 /** Collects the step Runs of every attempt of one job. */
@@ -112,9 +135,18 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
     const earlier = walk.earlier || attempt !== current;
     const name = attempt > 1 || attempt !== current ? attemptName(id, attempt) : id;
     const top = walk.top ?? { job: id, attempt };
+    const origin = walk.origin ?? status?.origin?.name;
     const add = (runName: string, step: string, unconfirmed = false) => {
       const label = [...path, name, titles.get(step) ?? step].join("/");
-      steps.push({ runName, path: [...path, name, step], label, ...top, earlier, unconfirmed });
+      steps.push({
+        runName,
+        path: [...path, name, step],
+        label,
+        ...top,
+        earlier,
+        unconfirmed,
+        ...(origin && { origin }),
+      });
     };
     const isOf = (child: Child<KubeObject>) =>
       child.job === id && child.attempt === attempt && !listed.has(child.object.metadata.name);

@@ -2,12 +2,14 @@ import { isFromArchive } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { adoptedCalls } from "#api/workflows/reuse.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
+import { readAdoptedRuns } from "./adopted-runs.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
 /** Reports whether any of the run's jobs currently has a child WorkflowRun. */
@@ -30,7 +32,7 @@ export async function readUsedRuns(
     const { calledRuns } = await readArchivedFamily(client, run.metadata);
     return new Map(calledRuns.map((called) => [called.metadata.name, called]));
   }
-  const used = new Map<string, WorkflowRun>();
+  const used = new Map((await readAdoptedRuns(run, client)).map((called) => [called.metadata.name, called]));
   let parents = [run].filter(usesWorkflows);
   for (let level = 1; level < maxLevels && parents.length > 0; level++) {
     const lists = await Promise.all(
@@ -52,6 +54,8 @@ export class UsedRunsWatch {
   readonly #onChange: () => void;
   readonly #abortController = new AbortController();
   readonly #informers = new Map<string, Informer<WorkflowRun>>();
+  /** Undefined until the run has adopted a call. */
+  #adopted: readonly WorkflowRun[] | undefined;
 
   constructor(context: ClientContext, onChange: () => void) {
     this.#context = context;
@@ -61,6 +65,7 @@ export class UsedRunsWatch {
   /** Checks the latest version of a run for children to watch. */
   track(run: WorkflowRun, level = 1): void {
     const { uid } = run.metadata;
+    if (this.#adopted === undefined && adoptedCalls(run).length > 0) void this.#readAdopted(run);
     if (level >= maxLevels || !usesWorkflows(run) || this.#informers.has(uid) || this.#abortController.signal.aborted)
       return;
     const { client, namespace, clock, random } = this.#context;
@@ -74,9 +79,16 @@ export class UsedRunsWatch {
     informer.start(this.#abortController.signal);
   }
 
+  /** Adopted calls have finished, so they need no watch. After a failure, the next change of the run reads them. */
+  async #readAdopted(run: WorkflowRun): Promise<void> {
+    this.#adopted = [];
+    this.#adopted = await readAdoptedRuns(run, this.#context.client).catch(() => undefined);
+    if (!this.#abortController.signal.aborted) this.#onChange();
+  }
+
   runs(): UsedRuns {
     const children = [...this.#informers.values()].flatMap((informer) => [...informer.values()]);
-    return new Map(children.map((run) => [run.metadata.name, run]));
+    return new Map([...(this.#adopted ?? []), ...children].map((run) => [run.metadata.name, run]));
   }
 
   stop(): void {

@@ -27,6 +27,10 @@ class _Step:
     has_ended: bool
     may_not_exist: bool = False
     """The status names a Run before the Run is created."""
+    origin: str | None = None
+    """The earlier WorkflowRun that owns the Run, if its job was adopted."""
+    is_lost: bool = False
+    """`run` is an adopted called run that no longer exists."""
 
 
 class WorkflowLog:
@@ -66,6 +70,10 @@ class WorkflowLog:
         return self._api.json(Request("GET", resource_path(self._api.namespace, "workflowruns", name)))
 
     def _new_lines(self, step: _Step, is_last: bool) -> Iterator[StepLogLine]:
+        if step.is_lost:
+            self._complete.add(step.run)
+            yield _lost_log(step)
+            return
         try:
             while True:
                 request = requests.logs(self._api.namespace, step.run, False, self._cursors.get(step.run, "start"))
@@ -80,6 +88,10 @@ class WorkflowLog:
                 raise
             return
         except StatusError as error:
+            if step.origin and not step.may_not_exist and error.code == 404:
+                self._complete.add(step.run)
+                yield _lost_log(step)
+                return
             if (not is_last and error.code != 403) or (step.may_not_exist and error.code == 404):
                 return
             # The logs of the other steps are still worth reading.
@@ -88,11 +100,12 @@ class WorkflowLog:
         if step.has_ended:
             self._complete.add(step.run)
 
-    def _steps_of(self, run: Mapping[str, Any], callers: tuple[str, ...]) -> list[_Step]:
+    def _steps_of(self, run: Mapping[str, Any], callers: tuple[str, ...], adopted_from: str | None = None) -> list[_Step]:
         """Returns the steps that have started, ordered by job, then attempt, then step."""
         steps: list[_Step] = []
         for name, job in jobs_of(run).items():
             attempt = job.get("attempt", 1)
+            origin = adopted_from or job.get("origin", {}).get("name")
             for child in self._children_of(run) if attempt > 1 else []:
                 metadata, labels = child["metadata"], child["metadata"]["labels"]
                 if labels.get(f"{LABELS}/job") == name and _attempt_of(child) < attempt:
@@ -103,17 +116,22 @@ class WorkflowLog:
                         steps.append(_Step(metadata["name"], (*path, labels.get(f"{LABELS}/step", metadata["name"])), True))
             path = (*callers, name if attempt == 1 else f"{name} (attempt {attempt})")
             steps += [
-                _Step(one["runName"], (*path, step["name"]), one["phase"] in ENDED, "startTime" not in one)
+                _Step(one["runName"], (*path, step["name"]), one["phase"] in ENDED, "startTime" not in one, origin)
                 for step in job.get("steps", [])
                 for one in (step, *step.get("steps", []))
                 if "runName" in one
             ]
             if "workflowRunName" in job:
+                called = job["workflowRunName"]
                 try:
-                    steps += self._steps_of(self._get(job["workflowRunName"]), path)
+                    # The earlier run can be archived while this run is still in the cluster.
+                    child = read_workflow_run(self._api, called) if origin else self._get(called)
+                    steps += self._steps_of(child, path, origin)
                 except StatusError as error:
                     if error.code not in (403, 404):
                         raise
+                    if origin and error.code == 404:
+                        steps.append(_Step(called, path, True, origin=origin, is_lost=True))
         return steps
 
     def _children_of(self, run: Mapping[str, Any]) -> list[dict[str, Any]]:
@@ -134,6 +152,12 @@ class WorkflowLog:
             owned = [one for one in found if any(owner["uid"] == uid for owner in one["metadata"].get("ownerReferences", []))]
             self._children[key] = sorted(owned, key=lambda one: (_attempt_of(one), one.get("status", {}).get("startTime", "")))
         return self._children[key]
+
+
+def _lost_log(step: _Step) -> StepLogLine:
+    reason = f"the job ran in WorkflowRun {step.origin}, which was deleted with its logs"
+    message = f"the output cannot be read: {reason}; the job's outputs and artifacts are not affected"
+    return StepLogLine(stream="system", message=message, step=step.path)
 
 
 def _attempt_of(child: Mapping[str, Any]) -> int:
