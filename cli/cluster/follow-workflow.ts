@@ -1,7 +1,6 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { describeLostLog } from "#api/workflows/reuse.ts";
 import { isComparison } from "#api/workflows/shown-jobs.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart, type LogItem } from "#sdk/logs/logs.ts";
@@ -84,7 +83,7 @@ export async function followWorkflowRun(
       const { steps: startedSteps } = stepRuns(run, await readFamily(run, cluster));
       const show = async (step: StepRun) => {
         // The plan already reports the comparison, and a kept job has printed its output in an earlier run.
-        const isOld = earlier?.runNames.has(step.runName) || latest.status?.jobs?.[step.job]?.origin !== undefined;
+        const isOld = earlier?.runNames.has(step.runName) || step.origin !== undefined;
         if (!isOld && !isComparison(step.job, latest.status)) await showStep(step, display, cluster, signal);
       };
       runTree = await followSteps(run, { startedSteps, show, onChange, signal }, cluster);
@@ -164,8 +163,8 @@ async function showStep(step: StepRun, display: Display, cluster: ClusterContext
     }
   } catch (thrown) {
     if (signal.aborted || (unconfirmed && isMissing(thrown))) return;
-    const lost = step.origin && isMissing(thrown) ? describeLostLog(step.origin) : undefined;
-    display.note(`Cannot show the output of ${label}: ${lost ?? errorMessage(await clusterError(thrown, cluster))}`);
+    const error = await clusterError(thrown, cluster);
+    display.note(`Cannot show the output of ${label}: ${errorMessage(error)}`);
   }
 }
 
