@@ -25,23 +25,28 @@ export interface CancelFacts extends StopRequest, CleanupClock, Partial<Pick<IfR
 type Cancel = CancelFacts & { readonly now: number };
 type Stop = Update<updates.JobFields, Cause<updates.JobCancelReason>>;
 
-/**
- * Returns the request that applies to a waiting job. The value of `if` counts only once the dependencies have finished.
- */
-function requestWhileWaiting(event: CancelFacts): StopRequest | undefined {
+/** Returns the request that applies to the job. The value of `if` counts only once the dependencies have finished. */
+function requestOf(event: CancelFacts): StopRequest | undefined {
   const isExcludedByStop = event.trueWithoutStop && event.value === false;
   const hasTime = !isOutOfCleanupTime(event);
   return event.allowsCleanup && event.checksStatus && !isExcludedByStop && hasTime ? event.otherRequest : event;
 }
 
+/** A waiting job that its group has replaced is not skipped. It fails with GROUP_REJECTED instead. */
+function requestWhileWaiting(event: CancelFacts): StopRequest | undefined {
+  const request = requestOf(event);
+  return request?.reason === "Superseded" ? undefined : request;
+}
+
 /** Returns the request that applies to a job that has left Waiting. */
 export function requestOnceReady(event: CancelFacts | undefined): StopRequest | undefined {
-  return event?.value ? requestWhileWaiting(event) : event;
+  return event?.value ? requestOf(event) : event;
 }
 
 export const cancelGuards = {
   /**
    * A request allows no more cleanup, `if` has no status function such as `always()`, or the stop has made `if` false.
+   * A request from the job's concurrency group does not count.
    */
   cannotBeCleanupJob: (_: unknown, event: Cancel) => requestWhileWaiting(event) !== undefined,
   /** A request allows no more cleanup, `if` has no status function, or `if` is no longer true. */

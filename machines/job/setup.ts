@@ -19,6 +19,7 @@ import { type QueueFacts, queueTimeGuards } from "./queue.ts";
 import {
   type CommonJobEvent,
   hasAttemptsLeft,
+  type JobIf,
   type JoinGroup,
   needsGuards,
   type QueueEvent,
@@ -113,8 +114,8 @@ export const jobSetup = setup({
     /** No step is active or may still clean up, and the workflow asked the job to stop. */
     stoppedOnRequest: ({ context }, end: CleanupFacts) =>
       hasStopped(context.status, end) && updates.isCancelReason(context.status.reason),
-    /** The run, or a run that called it, is suspended. */
-    runIsSuspended: (_, { isSuspended }: { isSuspended: boolean }) => isSuspended,
+    /** The run, or a run that called it, is suspended. A replaced job does not wait, because it must release its group. */
+    runIsSuspended: (_, { isSuspended, isRejectedByGroup }: JobIf) => isSuspended && !isRejectedByGroup,
     /**
      * A step or an output has failed, `retry` allows another attempt for this cause, and nobody rejected or stopped the
      * work.

@@ -33,6 +33,8 @@ export interface JobIf extends IfResult {
    */
   readonly leftOut?: string;
   readonly isSuspended: boolean;
+  /** The job will never get its turn in its concurrency group. */
+  readonly isRejectedByGroup?: boolean;
 }
 
 /** How a job depends on the Workflow's Git source. */

@@ -83,8 +83,8 @@ export function observeIf(context: JobContext, findLeftOut: () => string | undef
     ...(!result.ok && continuedMarker(context)),
     ...(leftOut !== undefined && { leftOut }),
     dependencies,
-    // A job that was replaced must release its group without waiting for a Resume.
-    isSuspended: isSuspended && whySuperseded(context.membership) === undefined,
+    isSuspended,
+    ...(whySuperseded(context.membership) !== undefined && { isRejectedByGroup: true }),
     now,
   };
 }

@@ -49,10 +49,9 @@ export function cancelFacts(context: JobContext): CancelFacts | undefined {
   };
 }
 
-/** A job that is still waiting for its group fails with GROUP_REJECTED instead. */
-function groupStop({ membership, jobStatus }: JobContext): StopRequest | undefined {
+function groupStop({ membership }: JobContext): StopRequest | undefined {
   const message = whySuperseded(membership);
-  return message !== undefined && jobStatus.phase !== "Waiting" ? { reason: "Superseded", message } : undefined;
+  return message === undefined ? undefined : { reason: "Superseded", message };
 }
 
 function cleanupFacts(context: JobContext, { timedOutAt }: RunStop): Partial<CancelFacts> {

@@ -120,6 +120,7 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
       number(cancel.cleanupUsedMs) < fiveMinutes + number(cancel.extraCleanupMs) &&
       (cancel.value || isUndecided);
     const request = survives ? cancel.otherRequest : cancel;
+    if (phase === "Waiting" && request?.reason === "Superseded") return undefined;
     const hadItsTurn = number(before.attempt) > firstAttempt(before) || request?.reason === "Superseded";
     const target = { Waiting: "Skipped", Queued: hadItsTurn ? "Cancelled" : "Skipped" }[phase] ?? "Stopping";
     return request && [target, request.reason, request.message];
@@ -139,7 +140,7 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
       return ["Skipped", "NeedsNotSucceeded", `it depends on job ${bad.id}, which ended as ${bad.phase}`];
     if (value === false) return ["Skipped", "ConditionNotMet", message];
     if (leftOut !== undefined) return ["Skipped", "LeftOut", leftOut];
-    if (waitsForResume && isSuspended) return ["stays"];
+    if (waitsForResume && isSuspended && !field(event, "isRejectedByGroup")) return ["stays"];
     return value ? undefined : ["Failed", "ExpressionFailed", message];
   },
   GROUP_NOT_HELD: () => ["stays"],

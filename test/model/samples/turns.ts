@@ -56,6 +56,7 @@ export const resumedRun = { type: "SUSPENSION_SEEN", isSuspended: false, now: at
 export const commonJobSamples: Samples<CommonJobEvent> = {
   CANCEL: [
     cancel,
+    { ...cancel, reason: "Superseded" },
     cleanupJob,
     { ...cleanupJob, allowsCleanup: false },
     { ...cleanupJob, checksStatus: false },
@@ -80,6 +81,7 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     { ...trueIf, leftOut: message },
     { ...invalidIf, continued: true },
     { ...invalidIf, isSuspended: true },
+    { ...trueIf, isSuspended: true, isRejectedByGroup: true },
   ],
   SOURCE_FAILED: [
     sourceFailed,

@@ -155,24 +155,29 @@ export function groupCases<Event>(
     plan,
     run: { concurrency: [{ job: "build", phase, group: "deploy", joinTime: timestamp(now), message, ...more }] },
   });
+  const rejected = [
+    { ...cancel, reason: "Superseded", message },
+    needsDone,
+    { ...ifTrue, isRejectedByGroup: true },
+  ] as const;
   return {
     "the job has not joined its group": [{ plan }, ...satisfied, resolved, { type: "GROUP_NOT_HELD" }],
     "the job holds its group": [member("InProgress"), ...satisfied, resolved],
     "the job was displaced": [
       member("Cancelled"),
-      ...satisfied,
+      ...rejected,
       resolved,
       { type: "GROUP_REJECTED", reason: "Superseded", message, now },
     ],
     "the job would wait forever": [
       member("Cancelled", { reason: "ConcurrencyDeadlock" }),
-      ...satisfied,
+      ...rejected,
       resolved,
       { type: "GROUP_REJECTED", reason: "ConcurrencyDeadlock", message, now },
     ],
     "the group has no name": [
       member("Cancelled", { group: "" }),
-      ...satisfied,
+      ...rejected,
       resolved,
       { type: "GROUP_REJECTED", reason: "ExpressionFailed", message, now },
     ],
@@ -217,6 +222,17 @@ export function queuedCases<Event>(build: JobSpec, due: (status: JobStatus) => E
       slotsSeen(status),
       due(status),
     ];
+  const member = {
+    job: "build",
+    phase: "Cancelling",
+    group: "deploy",
+    joinTime: timestamp(now),
+    message: ending.message,
+  } as const;
+  const replaced: Objects = {
+    plan: planWith({ ...build, concurrency: { group: "deploy" } }),
+    run: { concurrency: [member] },
+  };
   const others = {
     a: { phase: "Running" },
     b: { phase: "Stopping" },
@@ -235,6 +251,8 @@ export function queuedCases<Event>(build: JobSpec, due: (status: JobStatus) => E
     "the run is about to end": at(0, overdueRun, { isAboutToEnd: true }),
     "the run is ending": (status: JobStatus) =>
       [{ plan, ...terminatedRun }, cancel, slotsSeen(status), due(status)] as const,
+    "a newer member of its group has replaced the job": (status: JobStatus) =>
+      [replaced, { ...cancel, reason: "Superseded" }, slotsSeen(status), due(status)] as const,
     "the deadline of a cleanup job is near": timedOut(299_999),
     "the deadline of a cleanup job is reached": timedOut(300_000),
   };

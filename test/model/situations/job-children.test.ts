@@ -320,3 +320,30 @@ testCombinations(
     };
   },
 );
+
+testCombinations(
+  "the results of a child only if they fit into the status",
+  { hasArtifacts: booleans, spareBytes: [-1, 0] },
+  ({ hasArtifacts, spareBytes }) => {
+    const outputs = { batch: "child", succeeded: "0", failed: "0" };
+    const file = artifact("results.jsonl");
+    const artifacts = hasArtifacts ? { [file.name]: file } : undefined;
+    const status = { phase: "Succeeded", ...(hasArtifacts && { ledger: { artifacts: [file] } }) } as Batch["status"];
+
+    // The end of a job takes 256 bytes.
+    const size = 256 + JSON.stringify(outputs).length + (artifacts ? JSON.stringify(artifacts).length : 0);
+    return {
+      statechart,
+      status: { phase: "Running", attempt: 1, batchName: "child" },
+      objects: { plan: planWith(batch()), observed: { batches: batchOf(status) }, bytesLeft: size + spareBytes },
+      reports: {
+        CHILD_SUCCEEDED: spareBytes === 0 && { outputs, artifacts, now },
+        CHILD_FAILED: spareBytes < 0 && {
+          reason: "JobFailed",
+          message: containing("would exceed the size limit"),
+          now,
+        },
+      },
+    };
+  },
+);

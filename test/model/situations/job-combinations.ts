@@ -65,6 +65,16 @@ export function testCombinations<const All extends Choices>(
   });
 }
 
+/** These events fail a job, so each of them must also report the job's `continue-on-error`. */
+const failures: readonly string[] = [
+  "GROUP_REJECTED",
+  "SOURCE_FAILED",
+  "CANNOT_START",
+  "WORKSPACE_REFUSED",
+  "STEPS_ENDED",
+  "CHILD_FAILED",
+] satisfies EventType[];
+
 const replays = new Map<string, Replay>();
 
 function judge({ statechart = "job", status, objects, reports, leadsTo, wakesAt }: Combination, where: string): void {
@@ -87,7 +97,11 @@ function judge({ statechart = "job", status, objects, reports, leadsTo, wakesAt 
     if (!handled.includes(type)) throw new RangeError(`${phase} does not handle ${type}: ${where}`);
     const facts = observers[type]?.({ ...context, hasPassed }, fields);
     expect(facts ?? false, `${type} for ${where}`).toEqual(expected);
-    if (facts !== undefined) replay.step(snapshot, { type, ...facts });
+    if (facts === undefined) continue;
+    replay.step(snapshot, { type, ...facts });
+    if (!failures.includes(type)) continue;
+    const tolerated = observers[type]?.({ ...context, job: { ...context.job, continueOnError: true } }, fields);
+    expect(tolerated, `${type} with continue-on-error for ${where}`).toHaveProperty("continued", true);
   }
 
   if (wakesAt !== undefined) expect(timers.length > 0 && Math.min(...timers), `the timer for ${where}`).toBe(wakesAt);

@@ -58,8 +58,7 @@ testCombinations(
     const member = { job: id, phase: "Cancelling", group: "deploy", joinTime: ago(0), message: "replaced" } as const;
 
     const fromMatrix = other === "matrix" && { reason: "InstanceFailed", message: containing("fail-fast") };
-    const otherRequest =
-      fromMatrix || (other === "group" && isRunning && { reason: "Superseded", message: "replaced" });
+    const otherRequest = fromMatrix || (other === "group" && { reason: "Superseded", message: "replaced" });
     const [value, isTrueOtherwise] = condition === "true" ? [] : conditions[condition];
     const evaluated = {
       value,
