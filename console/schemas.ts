@@ -165,6 +165,14 @@ export const StartRequest = Type.Object({
       maxLength: 253,
     }),
   ),
+  reuse: Type.Optional(
+    Type.String({
+      description:
+        "The name or UID of a finished run of the Workflow, whose inputs, scheduled time and valid results the new run takes over. It cannot be combined with `from`.",
+      minLength: 1,
+      maxLength: 253,
+    }),
+  ),
 });
 export type StartRequest = Infer<typeof StartRequest>;
 

@@ -27,6 +27,7 @@ export const JobInfo = Model("JobInfo", "The state of a job.", {
   outputs: Values("The outputs of the job."),
   steps: Type.Array(StepInfo, { description: "The steps of the current attempt." }),
   workflowRun: Type.Optional(Text("If the job calls a Workflow, the name of the WorkflowRun that it created.")),
+  keptFrom: Type.Optional(Text("If the job's result was reused, the name of the WorkflowRun in which the job ran.")),
 });
 export type JobInfo = Infer<typeof JobInfo>;
 
@@ -50,6 +51,28 @@ export const JobArtifact = Model("JobArtifact", "A file or directory that a job 
   digest: Text("The digest of the contents: `sha256:` followed by 64 hexadecimal digits."),
 });
 export type JobArtifact = Infer<typeof JobArtifact>;
+
+export const PlannedJobInfo = Model("PlannedJobInfo", "What a run that reuses results does with one job.", {
+  id: Text("The ID of the job."),
+  decision: Enum(["Run", "Keep", "LeaveOut"], { description: "Whether the job runs, is kept, or is not selected." }),
+  message: Text("The reason for the decision."),
+  changes: Type.Array(Type.String(), {
+    description:
+      "What has changed since a kept result was computed. If not empty, a fresh run could have another result.",
+  }),
+});
+export type PlannedJobInfo = Infer<typeof PlannedJobInfo>;
+
+export const ReuseInfo = Model(
+  "ReuseInfo",
+  "The plan of a run that reuses results. Secrets and images are not compared.",
+  {
+    name: Text("The name of the reused WorkflowRun."),
+    changedFiles: Type.Array(Type.String(), { description: "The source files that were added, edited or removed." }),
+    jobs: Type.Array(PlannedJobInfo, { description: "Why each job runs or is kept." }),
+  },
+);
+export type ReuseInfo = Infer<typeof ReuseInfo>;
 
 export const WorkflowRunInfo = Model(
   "WorkflowRunInfo",
@@ -75,6 +98,7 @@ export const WorkflowRunInfo = Model(
         "True if the jobs, gates and artifacts are only a summary, because a large run could not be read completely.",
       ),
     ),
+    reuse: Type.Optional(ReuseInfo),
   },
 );
 export type WorkflowRunInfo = Infer<typeof WorkflowRunInfo>;

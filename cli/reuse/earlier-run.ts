@@ -5,7 +5,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { isConflict } from "#kube/transport.ts";
 import { printable } from "#sdk/text.ts";
-import { continuing } from "#sdk/workflows/reuse.ts";
+import { continuing, readEarlierRun } from "#sdk/workflows/reuse.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { isLatestAlias, listRecentRuns } from "../cluster/latest-run.ts";
@@ -38,7 +38,7 @@ export async function findEarlierRun(text: string, next: NewRun, cluster: Cluste
     recent.findLast(({ run }) => isTrial(run) === next.isTrial) ?? (next.isTrial ? recent.at(-1) : undefined);
   if (latest === undefined) throw nothingToReuse(workflow, recent.length > 0, cluster);
 
-  let run = await readRun(latest.run.metadata, cluster);
+  let run = await readEarlierRun(latest.run.metadata, cluster);
   env.err.write(`krt: ${name} is WorkflowRun ${run.metadata.name}${isTrial(run) ? ", which is a trial" : ""}\n`);
   const newest = recent.at(-1);
   if (next.isTrial && newest !== undefined && newest !== latest)
@@ -49,22 +49,12 @@ export async function findEarlierRun(text: string, next: NewRun, cluster: Cluste
     visited.add(run.metadata.uid);
     const { reuse } = run.spec;
     env.err.write(`krt: ${run.metadata.name} ended before it adopted any results, so ${reuse.name} is reused\n`);
-    run = await readRun(reuse, cluster);
+    run = await readEarlierRun(reuse, cluster);
   }
   return run;
 }
 
 const hasAdoptedNothing = ({ status }: WorkflowRun): boolean => hasEnded(status?.phase) && !status?.reuse?.confirmed;
-
-/** A newer run can have the name of an archived run, which is then found by its UID. */
-async function readRun(
-  { name, uid }: { readonly name: string; readonly uid?: string | undefined },
-  { client, namespace }: ClusterContext,
-): Promise<WorkflowRun> {
-  const run = await client.of(workflowRuns).get({ name, namespace });
-  const isWanted = uid === undefined || [run.metadata.uid, run.status?.restoredFrom?.uid].includes(uid);
-  return isWanted ? run : client.of(workflowRuns).get({ name: uid, namespace });
-}
 
 function nothingToReuse(workflow: string | undefined, hasTrials: boolean, { namespace }: ClusterContext): CliError {
   const runs = workflow === undefined ? "WorkflowRuns" : `runs of Workflow "${workflow}"`;

@@ -5,6 +5,7 @@ import { summarizeExit } from "#api/logs/exit-message.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { Closed } from "#api/schema/contract.ts";
 import { runningMsOf } from "#api/workflows/job-times.ts";
+import { shownJobs } from "#api/workflows/shown-jobs.ts";
 import type { Client } from "#kube/resource.ts";
 import { addRoute } from "#process/routes.ts";
 import { causesOf, type Failure, failuresOf } from "#sdk/workflows/failures.ts";
@@ -63,7 +64,7 @@ function resultsOf(run: WorkflowRun): RunResults {
   const lostPages = { code: 410, message: "only a summary of the jobs remains, because their details were deleted" };
   return {
     uid: run.metadata.uid,
-    jobs: Object.entries(run.status?.jobs ?? {}).map(([id, job]) => jobResult(id, job)),
+    jobs: Object.entries(shownJobs(run.status)).map(([id, job]) => jobResult(id, job)),
     failures: failuresOf(run, noneUsed).map(jobFailure),
     ...(run.status?.jobDetails !== undefined && { error: lostPages }),
   };

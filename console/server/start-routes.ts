@@ -6,6 +6,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { Text } from "#api/schema/contract.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
+import { continuing } from "#sdk/workflows/reuse.ts";
 import { compileInputs, inputValues } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { StartRequest } from "../schemas.ts";
@@ -31,23 +32,29 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
     async (request) => {
       const { client } = await callerOf(request);
       const { namespace, name } = request.params;
-      const { inputs = {}, from } = request.body;
+      const { inputs = {}, from, reuse } = request.body;
+      if (from !== undefined && reuse !== undefined)
+        throw new StatusError(failure(422, "Invalid", "from cannot be combined with reuse; set only one of them"));
+
       const { spec } = await client.of(workflows).get({ namespace, name });
-      const earlier = from === undefined ? undefined : await client.of(workflowRuns).get({ namespace, name: from });
+      const readRun = (run: string) => client.of(workflowRuns).get({ namespace, name: run });
+      const copied = { ...(from !== undefined && settingsOf(await readRun(from), name)), workflowRef: { name } };
+      const settings = reuse === undefined ? copied : continuing(copied, await readRun(reuse), spec);
+
+      const given = { ...settings.inputs, ...inputs };
       const compiled = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
-      const read = inputValues(compiled.inputs, inputs, `Workflow ${name}`, "inputs");
+      const read = inputValues(compiled.inputs, given, `Workflow ${name}`, "inputs");
       if (!read.ok) {
         throw new StatusError(failure(422, "Invalid", read.errors.map(formatFieldError).join("\n")));
       }
       // Defaults are left to the cluster, which has the Workflow that is run.
-      const inputEntries = Object.keys(inputs).map((input) => [input, read.values[input]]);
+      const inputEntries = Object.keys(given).map((input) => [input, read.values[input]]);
       const created = await client.of(workflowRuns).create(
         {
           // The server generates the name.
           metadata: { namespace, generateName: `${name}-` },
           spec: {
-            ...(earlier && settingsOf(earlier, name)),
-            workflowRef: { name },
+            ...settings,
             ...(inputEntries.length > 0 && { inputs: Object.fromEntries(inputEntries) }),
           },
         },
@@ -70,6 +77,6 @@ function settingsOf({ metadata, spec }: WorkflowRun, workflow: string): Workflow
     const message = `from: ${metadata.name} is a trial; retry it, or run its file again`;
     throw new StatusError(failure(422, "Invalid", message));
   }
-  const { inputs: _inputs, caller: _caller, suspend: _suspend, shutdown: _shutdown, ...settings } = spec;
+  const { inputs: _inputs, caller: _caller, suspend: _suspend, shutdown: _shutdown, reuse: _reuse, ...settings } = spec;
   return settings;
 }

@@ -7,7 +7,16 @@ export type { FunctionSummary, Revision } from "#api/gateway/functions.ts";
 export type { PortUrl } from "#api/gateway/ports.ts";
 export type { SessionInfo } from "#api/gateway/session-info.ts";
 export type { LogLine } from "#api/gateway/tasks.ts";
-export type { ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
+export type {
+  ActionResult,
+  Gate,
+  JobArtifact,
+  JobInfo,
+  PlannedJobInfo,
+  ReuseInfo,
+  StepInfo,
+  WorkflowRunInfo,
+} from "#api/gateway/workflows.ts";
 export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 export type { Batch, BatchSpec, BatchStatus } from "#api/kinds/batch.ts";
 export type { FunctionResource, FunctionRevision, FunctionSpec, FunctionStatus } from "#api/kinds/function.ts";

@@ -1,17 +1,19 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { isArchived } from "#api/archive/state.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { apiVersion } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { leaveCluster } from "#test/support/archived-runs.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start();
+  cluster = await TestCluster.start({ storage: "sqlite" });
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(runtimes, bashRuntime());
   await cluster.ready("bash", 1);
@@ -142,6 +144,9 @@ test("a deployed run continues with its time and inputs, and never from a trial"
     expect((await krt(`workflow run ${flags}`)).err).toContain(message);
   expect(await runNames()).toEqual(before);
 
+  await cluster.until(workflowRuns, "nightly-1", isArchived);
+  await leaveCluster(cluster, "nightly-1");
+  expect((await krt("workflow run --reuse nightly@latest --dry-run")).out).toMatch(/keep +load +it succeeded/);
   const continued = await krt("workflow run --reuse nightly@latest --name nightly-3");
   expect(continued).toMatchObject({ code: 0, out: "nightly-3\n" });
   expect(continued.err).toMatch(/Reusing WorkflowRun nightly-1:\n +keep +load/);

@@ -94,7 +94,9 @@ test("a run that reuses another commit finds the changed files, and keeps the jo
     jobs: { train: job("bash train.sh"), report: { needs: "train", "runs-on": "bash", steps } },
   });
   const first = await cluster.workflowFinished("fix");
-  await git.push(`${app} echo 'grep 7 model' > report.sh; rm removed; chmod +x mode; ln -sf mode link; touch 'new file'`);
+  await git.push(
+    `${app} echo 'grep 7 model' > report.sh; rm removed; chmod +x mode; ln -sf mode link; touch 'new file'`,
+  );
 
   const spec = { workflowRef: { name: "fix" }, reuse: { name: "fix" } };
   await cluster.create(workflowRuns, { ...named("fixed"), spec });
@@ -183,4 +185,25 @@ test.each([
   await writeFile(file, JSON.stringify({ apiVersion, kind: "Workflow", ...named("trial"), spec }));
   const { out, err } = await krt("workflow", "run", "-f", file, "--follow");
   expect(out + err).toMatch(message);
+});
+
+test("a Retry names its old commit, and a dry run of --reuse compares it with the branch", async () => {
+  const old = await release("broken");
+  await start("moved", { source: source(), jobs: { load: job("true"), check: job("grep fixed version") } });
+  await cluster.workflowFinished("moved");
+  await release("fixed");
+
+  const { out } = await krt("workflow", "retry", "moved", "--dry-run");
+  expect(out).toContain(`the Git source stays at commit ${old.slice(0, 7)}, even if its branch has moved`);
+  expect(out).toContain(`\`krt workflow run --reuse moved -n ${namespace}\``);
+
+  const plan = /keep +load .*\n.*Changed files: version\n/s;
+  expect(await krt("workflow", "run", "--reuse", "moved", "--dry-run")).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(plan),
+  });
+  expect(await krt("workflow", "run", "--reuse", "moved", "--follow")).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(plan),
+  });
 });

@@ -8,6 +8,7 @@ import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { deadlineOf, type JobTimes } from "#api/workflows/job-times.ts";
+import { shownJobs } from "#api/workflows/shown-jobs.ts";
 import type { PlannedJob } from "#console/protocol.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
@@ -83,7 +84,7 @@ export const flatten = (nodes: readonly JobNode[]): JobNode[] =>
 
 function jobsIn(scope: Scope): JobNode[] {
   const planned = new Map(scope.family.plans.get(planKey(scope.owner))?.map((job) => [job.id, job]));
-  const started = Object.keys(scope.owner.status?.jobs ?? {}).filter((id) => !id.includes("."));
+  const started = Object.keys(shownJobs(scope.owner.status)).filter((id) => !id.includes("."));
   return [...new Set([...planned.keys(), ...started])].map((id) => nodeOf(id, planned.get(id), scope));
 }
 

@@ -18,7 +18,9 @@ export interface DisplayStep extends Omit<StepStatus, "steps"> {
 
 /** Returns a job's current steps, or its planned steps if it has not started. */
 export function displaySteps(job: JobStatus | undefined, planned: PlannedJob | undefined): readonly DisplayStep[] {
-  const plans = new Map(planned?.steps.map((step) => [step.name, step]));
+  // A kept job ran with the definition of an earlier run.
+  const currentSteps = job?.origin === undefined ? planned?.steps : [];
+  const plans = new Map(currentSteps?.map((step) => [step.name, step]));
   const steps: readonly StepStatus[] =
     job?.steps ?? [...plans.keys()].map((name) => ({ name, phase: job?.phase === "Skipped" ? "Skipped" : "Waiting" }));
   return steps.flatMap(({ steps: inner = [], ...step }) => {

@@ -2,6 +2,7 @@ import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { isComparison } from "#api/workflows/shown-jobs.ts";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { jobSelector, rerunParameters } from "#sdk/workflows/rerun.ts";
 import type { JobNode } from "./job-tree.ts";
@@ -99,7 +100,7 @@ export function verbsFor(run: WorkflowRun): readonly Verb[] {
  * it.
  */
 export function rerunVerb(run: WorkflowRun, { path, id }: Pick<JobNode, "path" | "id">): Verb | undefined {
-  if (!canRetry(run)) return undefined;
+  if (!canRetry(run) || isComparison(path, run.status)) return undefined;
   const [top = id] = path.split("/");
   const subject = top === path ? `The job ${id}` : `This job is part of the job ${top}. That whole job`;
   return {

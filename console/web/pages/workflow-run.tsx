@@ -4,6 +4,7 @@ import { isFromArchive } from "#api/archive/api.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { shownJobs } from "#api/workflows/shown-jobs.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";
 import { type LiveFamily, useFamily } from "../live/family.ts";
 import { usePermissions } from "../live/permissions.ts";
@@ -27,6 +28,7 @@ import { JobList } from "../parts/job-list.tsx";
 import { JobPane } from "../parts/job-pane.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { RetryLink } from "../parts/retry-link.tsx";
+import { OutdatedResults, ReusePlan } from "../parts/reuse.tsx";
 import { RunHead } from "../parts/run-head.tsx";
 import type { StatechartProps } from "../parts/statechart.tsx";
 import { type FinishedStep, StepReports } from "../parts/step-reports.tsx";
@@ -139,6 +141,7 @@ function RunDetails({
           <a href={urlIn(restoredFrom.uid)}>the archived run</a>.
         </p>
       )}
+      <OutdatedResults run={run} />
       <Gates
         jobs={jobs}
         inputs={family.inputs}
@@ -166,6 +169,7 @@ function RunDetails({
         ) : (
           <div class="overview-pane">
             {jobPath !== undefined && family.isLoaded && <p class="notice">This run has no job "{jobPath}".</p>}
+            <ReusePlan run={run} />
             <Graph run={run} name={name} family={family} />
             <Timeline run={run} jobs={latest} links={links} />
             <StepReports steps={finished} limit={limit} onReadAll={readAll} reports={reports} links={links} />
@@ -244,7 +248,7 @@ function Graph({
 }) {
   const { namespace = "" } = run.metadata;
   const planned = family.plans.get(planKey(run)) ?? [];
-  const graph = useMemo(() => layOutJobs(jobsOf(planned, run.status?.jobs ?? {}), planned), [family]);
+  const graph = useMemo(() => layOutJobs(jobsOf(planned, shownJobs(run.status)), planned), [family]);
   // Without the plan the jobs would appear in other positions for a moment.
   if (graph.jobs.length === 0 || (planned.length === 0 && !family.isLoaded)) return null;
   return <JobGraph graph={graph} selected={undefined} href={(id) => runPath(namespace, name, id)} />;

@@ -54,6 +54,7 @@ function JobItem({ job, ...props }: Props & { readonly job: JobNode }) {
         <PhaseIcon phase={displayPhase(job.status)} />
         <span class="name">{job.title}</span>
         {job.status !== job.latest && <small>attempt {job.status.attempt}</small>}
+        {job.status.origin !== undefined && <small>kept</small>}
         <Duration of={job.status} />
       </a>
       {job.children.length + steps.length > 0 && (

@@ -20,6 +20,7 @@ import { Actions } from "./actions.tsx";
 import { FailedItems, type ItemErrorsOf } from "./item-errors.tsx";
 import { LogView } from "./log-view.tsx";
 import { Phase, PhaseIcon } from "./phase.tsx";
+import { OriginLink } from "./reuse.tsx";
 import { StepSummary } from "./step-summary.tsx";
 import { Duration } from "./time.tsx";
 import { Usage } from "./usage.tsx";
@@ -43,13 +44,13 @@ interface Props {
 /** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
 export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, links, permissions, onAction }: Props) {
   const { namespace = "" } = run.metadata;
-  const { workflowRunName, batchName, outputs, cannotMove } = job.status;
+  const { workflowRunName, batchName, outputs, cannotMove, origin } = job.status;
   const waitedMs = isInQueue(job.status) ? 0 : queuedMsOf(job.status, 0);
   const skip = permissions.start && !isLoading ? skipVerb(run, job, top) : undefined;
   const verbs = [skip, rerunVerb(run, job)].filter((verb) => verb !== undefined);
   const stepRun = useStepRun(namespace, step?.runName, isFromArchive(run));
-  // The plan does not include the steps of Actions.
-  const script = step?.path === step?.name ? step?.script : stepRun?.spec.source?.inline;
+  // The plan includes neither the steps of Actions, nor the steps that a kept job had.
+  const script = step?.path === step?.name && origin === undefined ? step?.script : stepRun?.spec.source?.inline;
   const [showsScript, setShowsScript] = useState(false);
   const errors = itemErrors(job.status);
   return (
@@ -79,6 +80,11 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
         {job.kind !== "matrix" && <JobAttempts job={job} step={step} links={links} />}
         {permissions.act && <Actions run={run} verbs={verbs} subject={job.label} onDone={onAction} />}
       </header>
+      {origin !== undefined && (
+        <p class="notice">
+          This result was kept from <OriginLink namespace={namespace} origin={origin} job={job.id.split(".")[0]} />.
+        </p>
+      )}
       {isInQueue(job.status) && (
         <p class="notice">This job is waiting for a Pod with free capacity. Its timeout is paused.</p>
       )}

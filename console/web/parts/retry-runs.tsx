@@ -163,8 +163,8 @@ function ChangeNotice({ changes }: { readonly changes: readonly (readonly string
   return (
     <p class="notice bad">
       <strong>A Retry does not use your changes.</strong> The definition of {runCount(outdated.length)} has changed, but
-      each run keeps its original version. To use the changes, start a new run, or repeat scheduled times with{" "}
-      <code>krt workflow backfill</code>.
+      each run keeps its original version. To use the changes, open a run and choose "Continue with current code", or
+      repeat scheduled times with <code>krt workflow backfill</code>.
     </p>
   );
 }

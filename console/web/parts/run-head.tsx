@@ -12,6 +12,7 @@ import { inputText } from "../model/titles.ts";
 import { parentOf, verbsFor } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Phase } from "./phase.tsx";
+import { ContinueButton, ContinueHint } from "./reuse.tsx";
 import { StatusReason } from "./status-reason.tsx";
 import { Ago, Duration } from "./time.tsx";
 import { Commit, StartedBy, TriggerFacts } from "./trigger.tsx";
@@ -87,6 +88,7 @@ export function RunHead({ run, called, inputs, permissions, isExplained, onActio
         )}
         <Inputs title="Inputs" inputs={Object.entries(inputs).filter((input) => !isOverride(input))} />
         <Inputs title="GitHub context" inputs={Object.entries(inputs).filter(isOverride)} isFolded />
+        <ContinueHint run={run} />
       </div>
       <Actions run={run} verbs={permissions.act ? verbsFor(run) : []} onDone={onAction}>
         {permissions.start && workflow !== undefined && (
@@ -94,6 +96,7 @@ export function RunHead({ run, called, inputs, permissions, isExplained, onActio
             Edit inputs and run again
           </a>
         )}
+        {permissions.start && <ContinueButton run={run} />}
       </Actions>
       {!isExplained && (
         <StatusReason

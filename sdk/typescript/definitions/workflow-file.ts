@@ -5,6 +5,7 @@ import type { ClientDeps } from "#sdk/client-deps.ts";
 import { packSources } from "#sdk/workflows/local-sources.ts";
 import { type Definition, isTemplate, isWork, isWorkflow } from "./definition.ts";
 import { WorkflowFileError } from "./errors.ts";
+import { withNeededJobs } from "./needed-jobs.ts";
 import { asDeployed } from "./ownership.ts";
 import { readDefinitions } from "./read-file.ts";
 import { beforeUpload, createIfMissing, createOrReplace, dryRunClient, readStored, type StoreResult } from "./store.ts";
@@ -12,9 +13,10 @@ import { asTrial, calledBy, usedTemplates } from "./trial.ts";
 
 interface TrialOptions {
   readonly workflow?: string | undefined;
+  readonly onlyJobs?: readonly string[] | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Adds the caller's settings, so that they are validated before anything is written. */
-  withSettings(spec: WorkflowRunSpec): WorkflowRunSpec;
+  withSettings(spec: WorkflowRunSpec): Promise<WorkflowRunSpec>;
 }
 
 const labelOf = ({ object: { kind, metadata } }: Definition) => `${kind}/${metadata.name ?? metadata.generateName}`;
@@ -25,7 +27,7 @@ export async function prepareTrial(file: string, options: TrialOptions, deps: Cl
   const definitions = await readDefinitions(file, namespace);
   const spec = chooseRun(file, definitions, options.workflow);
   const templates = await usedTemplates(spec, definitions, deps.context);
-  const upload = await pack(file, templates, deps, options.signal);
+  const upload = await pack(file, withNeededJobs(templates, options.onlyJobs ?? spec.onlyJobs), deps, options.signal);
   const missing: Definition[] = [];
   for (const definition of definitions.filter((definition) => !isTemplate(definition) && !isWork(definition))) {
     if ((await readStored(definition, client)) !== undefined) continue;
@@ -33,7 +35,7 @@ export async function prepareTrial(file: string, options: TrialOptions, deps: Cl
     await createIfMissing(definition, dryRunClient(client));
     missing.push(definition);
   }
-  const preview = options.withSettings(asTrial(spec, templates.map(beforeUpload)));
+  const preview = await options.withSettings(asTrial(spec, templates.map(beforeUpload)));
   await dryRunClient(client)
     .of(workflowRuns)
     .create({ metadata: { namespace, generateName: "trial-" }, spec: preview });
@@ -93,8 +95,10 @@ async function pack(
   const sources = await packSources(templates.map(({ object }) => ({ object, file })));
   return async () => {
     const uploaded: Definition[] = [];
-    for (const { resource, object } of templates)
-      uploaded.push({ resource, object: await sources.upload(object, { ...context, upload: route.upload, signal }) });
+    for (const { resource, object, neededJobs } of templates) {
+      const uploadContext = { ...context, upload: route.upload, signal, neededJobs };
+      uploaded.push({ resource, object: await sources.upload(object, uploadContext) });
+    }
     return uploaded;
   };
 }

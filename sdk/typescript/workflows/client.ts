@@ -35,6 +35,17 @@ export interface WorkflowSettings {
   readonly parallelism?: number | undefined;
   /** The time limit of the whole run. When it passes, the run fails. */
   readonly timeoutSeconds?: number | undefined;
+  /** Runs only these jobs and the jobs that they need. Such a run is a trial. */
+  readonly onlyJobs?: readonly string[] | undefined;
+  /**
+   * The name of a finished run of the same Workflow, or its UID in the archive. The new run takes over its inputs, its
+   * scheduled time and the results that are still valid, and runs the other jobs with the current code.
+   */
+  readonly reuse?: string | undefined;
+  /** With `reuse`, the jobs that run even if their results are still valid. */
+  readonly rerun?: readonly string[] | undefined;
+  /** With `reuse`, the jobs whose results are kept even if their code or inputs have changed. */
+  readonly keep?: readonly string[] | undefined;
 }
 
 /** The settings of a trial of a workflow file. */
@@ -43,7 +54,7 @@ export interface WorkflowFileSettings extends WorkflowSettings {
   readonly workflow?: string | undefined;
 }
 
-const settingNames = ["inputs", "parallelism", "timeoutSeconds"] as const;
+const settingNames = ["inputs", "parallelism", "timeoutSeconds", "onlyJobs", "reuse", "rerun", "keep"] as const;
 
 /** A line that a step of a WorkflowRun has printed. */
 export interface StepLogLine extends LogLine {
@@ -57,7 +68,7 @@ export interface WorkflowClient extends ActionClient, ArchiveClient {
    * Runs a workflow and waits for it to finish. A run that fails does not throw unless you set `check`.
    *
    * @param workflow the name of a Workflow, or the spec of a WorkflowRun, such as `{ jobs }`
-   * @throws StatusError with code 404 if the Workflow does not exist
+   * @throws StatusError with code 404 if the Workflow does not exist, or 409 if the run in `reuse` cannot be reused
    */
   runWorkflow(workflow: string | WorkflowRunSpec, options?: WorkflowSettings & RunOptions): Promise<WorkflowRunInfo>;
   /** Starts a workflow, and returns without waiting for it to finish. */
@@ -137,14 +148,23 @@ const childPollMs = 500;
 
 function specOf(workflow: string | WorkflowRunSpec, settings: WorkflowSettings): WorkflowRunSpec {
   const spec: WorkflowRunSpec = typeof workflow === "string" ? { workflowRef: { name: workflow } } : workflow;
-  const { inputs, parallelism, timeoutSeconds } = settings;
+  const { inputs, parallelism, timeoutSeconds, onlyJobs } = settings;
   const timeout = specDuration("timeout", timeoutSeconds, spec.timeout);
   return {
     ...spec,
     ...(inputs && { inputs: { ...spec.inputs, ...inputs } }),
     ...(parallelism !== undefined && { parallelism }),
     ...(timeout !== undefined && { timeout }),
+    ...(onlyJobs && { trial: spec.trial ?? {}, onlyJobs: [...onlyJobs] }),
+    ...reuseOf(settings),
   };
+}
+
+function reuseOf({ reuse: name, rerun = [], keep = [] }: WorkflowSettings): Pick<WorkflowRunSpec, "reuse"> {
+  const lists = { ...(rerun.length > 0 && { rerun: [...rerun] }), ...(keep.length > 0 && { keep: [...keep] }) };
+  if (name !== undefined) return { reuse: { name, ...lists } };
+  if (Object.keys(lists).length === 0) return {};
+  throw new TypeError("rerun and keep require reuse; set reuse to the name of an earlier run");
 }
 
 const activeChildren = ({ jobs }: WorkflowRunInfo): string[] =>
@@ -167,9 +187,16 @@ export function workflowClient(deps: ClientDeps): WorkflowClient {
   };
   const untilDone = (name: string, signal: AbortSignal | undefined) => until(name, ({ done }) => done, signal);
 
+  async function completeSpec(workflow: string | WorkflowRunSpec, settings: WorkflowSettings) {
+    const spec = specOf(workflow, settings);
+    if (spec.reuse === undefined) return spec;
+    const { withEarlierRun } = await import("./reuse.ts");
+    return withEarlierRun(spec, context);
+  }
+
   async function submit(workflow: string | WorkflowRunSpec, options: WorkflowSettings & SubmitOptions) {
     const { key = random.uuid() } = options;
-    const spec = specOf(workflow, options);
+    const spec = await completeSpec(workflow, options);
     const submission = { ...options, key, spec, defaultName: keyedName(spec.workflowRef?.name ?? "workflow", key) };
     const { object } = await createOnce(workflowRuns, submission, (run) => createWorkflowRun(run, live), live);
     return workflowRunInfoOf(object);
@@ -187,7 +214,7 @@ export function workflowClient(deps: ClientDeps): WorkflowClient {
 
   async function trialOf(path: string, options: WorkflowFileSettings & RunOptions): Promise<WorkflowRunSpec> {
     const { prepareTrial } = await import("#sdk/definitions/workflow-file.ts");
-    return prepareTrial(path, { ...options, withSettings: (spec) => specOf(spec, options) }, deps);
+    return prepareTrial(path, { ...options, withSettings: (spec) => completeSpec(spec, options) }, deps);
   }
 
   async function firstGate(run: WorkflowRunInfo): Promise<Gate | undefined> {

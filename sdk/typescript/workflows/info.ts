@@ -1,9 +1,11 @@
 /** Converts a WorkflowRun to the view that the SDK returns. */
 
 import { isFromArchive } from "#api/archive/api.ts";
-import type { JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
+import type { JobInfo, ReuseInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
+import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { shownJobs } from "#api/workflows/shown-jobs.ts";
 import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { pick } from "#sdk/pick.ts";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";
@@ -19,6 +21,13 @@ const jobOf = ({ attempt = 1, outputs = {}, steps = [], workflowRunName, ...job 
   outputs,
   steps: steps.map(stepOf),
   ...(workflowRunName !== undefined && { workflowRun: workflowRunName }),
+  ...(job.origin !== undefined && { keptFrom: job.origin.name }),
+});
+
+const planOf = ({ name, changedFiles = [], jobs = [] }: ReuseStatus): ReuseInfo => ({
+  name,
+  changedFiles,
+  jobs: jobs.map((job) => ({ changes: [], ...job })),
 });
 
 export function workflowRunInfoOf(run: WorkflowRun): WorkflowRunInfo {
@@ -35,8 +44,9 @@ export function workflowRunInfoOf(run: WorkflowRun): WorkflowRunInfo {
     succeeded: phase === "Succeeded",
     ...pick(status, "reason", "message", "startTime", "completionTime"),
     outputs,
-    jobs: Object.fromEntries(Object.entries(jobs).map(([id, job]) => [id, jobOf(job)])),
+    jobs: Object.fromEntries(Object.entries(shownJobs(run.status)).map(([id, job]) => [id, jobOf(job)])),
     ...(run.status?.jobDetails !== undefined && { jobsIncomplete: true }),
+    ...(run.status?.reuse?.jobs !== undefined && { reuse: planOf(run.status.reuse) }),
     gates: Object.entries(jobs).flatMap(([job, { steps = [] }]) =>
       steps
         .filter((step) => step.phase === "Suspended" && step.reason === "WaitsForResume")

@@ -2,11 +2,14 @@
 
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { propertiesOf } from "#util/json.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
 import { inheritedSpec } from "#workflows/reuse/inherited.ts";
+import { submittedSpec } from "#workflows/templates/submitted.ts";
 
 /** Returns the error for a run that the controller would fail with the reason CannotReuse. */
 export const cannotReuse = (message: string): StatusError => new StatusError(failure(409, "Conflict", message));
@@ -24,4 +27,28 @@ export function continuing(spec: WorkflowRunSpec, earlier: WorkflowRun, workflow
   const problem = whyNotReusable({ spec: completed }, earlier);
   if (problem !== undefined) throw cannotReuse(problem);
   return completed;
+}
+
+/**
+ * Reads the run that `spec.reuse` names, and completes the spec with it.
+ *
+ * @param context a context whose client also reads the archive
+ */
+export async function withEarlierRun(spec: WorkflowRunSpec, context: ClientContext): Promise<WorkflowRunSpec> {
+  const { client, namespace } = context;
+  const earlier = await readEarlierRun(spec.reuse ?? { name: "" }, context);
+  const name = spec.workflowRef?.name;
+  const workflow =
+    name && (submittedSpec({ spec }, name) ?? (await client.of(workflows).get({ name, namespace })).spec);
+  return continuing(spec, earlier, workflow);
+}
+
+/** A newer run can have the name of an archived run, which is then found by its UID. */
+export async function readEarlierRun(
+  { name, uid }: { readonly name: string; readonly uid?: string | undefined },
+  { client, namespace }: ClientContext,
+): Promise<WorkflowRun> {
+  const run = await client.of(workflowRuns).get({ name, namespace });
+  const isWanted = uid === undefined || [run.metadata.uid, run.status?.restoredFrom?.uid].includes(uid);
+  return isWanted ? run : client.of(workflowRuns).get({ name: uid, namespace });
 }

@@ -46,6 +46,36 @@ export const scenarios: Scenarios = {
     await expect(admin.of(workflows).get({ name, namespace: admin.namespace })).rejects.toMatchObject({ code: 404 });
   },
 
+  async "an edited file reuses a trial, and needs only the Runtimes of the selected jobs"(context) {
+    const { client, shell, directory, runtime, unique } = context;
+    await shell(`mkdir -p src; touch src/load.sh; echo 'exit 3' > src/report.sh; cat > workflow.yaml <<'END'
+apiVersion: kruntimes.io/v1alpha1
+kind: Workflow
+metadata: {name: ${unique("edited")}}
+spec:
+  source: {path: src}
+  jobs:
+    load: {runs-on: ${runtime}, steps: [{run: bash load.sh}]}
+    report: {runs-on: ${runtime}, needs: load, steps: [{run: bash report.sh}]}
+    publish: {runs-on: missing, needs: report, steps: [{run: "true"}]}
+END`);
+    const file = `${directory}/workflow.yaml`;
+    const { name } = await client.runWorkflowFile(file, { onlyJobs: ["report"] });
+    await shell("echo true | tee src/load.sh > src/report.sh");
+
+    const { succeeded, jobs, reuse } = await client.runWorkflowFile(file, {
+      onlyJobs: ["report"],
+      reuse: name,
+      keep: ["load"],
+    });
+    expect(succeeded).toBe(true);
+    expect(Object.keys(jobs).sort()).toEqual(["load", "publish", "report"]);
+    expect(reuse).toMatchObject({
+      changedFiles: ["load.sh", "report.sh"],
+      jobs: [{ decision: "Keep", changes: ["load.sh", "report.sh"] }, { decision: "Run" }, { decision: "LeaveOut" }],
+    });
+  },
+
   async "a source leaves out secrets, and needs its folder and its Runtime"(context) {
     const { client, shell, unique } = context;
     const file = await save(context, unique("packed"), "");

@@ -14,6 +14,29 @@ const gated = (runtime: string) => ({
 });
 
 export const scenarios: Scenarios = {
+  async "a fixed Workflow continues from the results and inputs of a failed run"({ client, admin, runtime, unique }) {
+    const workflow = unique("sales");
+    const jobs = (script: string) => ({
+      load: { "runs-on": runtime, steps: [{ run: "true" }] },
+      report: { "runs-on": runtime, needs: ["load"], steps: [{ run: script }] },
+    });
+    await store(admin, workflow, { inputs: { region: { required: true } }, jobs: jobs("exit 3") });
+    const { name } = await client.runWorkflow(workflow, { inputs: { region: "eu" } });
+    await admin.of(workflows).patch({ name: workflow, namespace: admin.namespace }, { spec: { jobs: jobs("true") } });
+
+    const continued = await client.runWorkflow(workflow, { reuse: name });
+    expect(continued).toMatchObject({ succeeded: true, jobs: { load: { keptFrom: name } }, reuse: { name } });
+    expect(continued.reuse?.jobs).toMatchObject([
+      { id: "load", decision: "Keep", changes: [] },
+      { id: "report", decision: "Run", message: `it failed in ${name}` },
+    ]);
+
+    const repeated = await client.runWorkflow(workflow, { reuse: name, rerun: ["load"], onlyJobs: ["load"] });
+    expect(repeated.reuse?.jobs).toMatchObject([{ decision: "Run" }, { decision: "LeaveOut" }]);
+    await expect(client.submitWorkflow(workflow, { reuse: "absent" })).rejects.toMatchObject({ code: 404 });
+    await expect(client.submitWorkflow(workflow, { keep: ["load"] })).rejects.toThrow("require reuse");
+  },
+
   async "a failed job is skipped with a supplied output"({ client, admin, runtime, unique }) {
     const workflow = unique("migrate");
     await store(admin, workflow, {

@@ -141,3 +141,43 @@ test("the dialog shows dates and exceptions, leaves out superseded runs, and war
   await dialog.getByText("Left out 3 runs, because the check for later runs failed").waitFor();
   expect(await dialog.getByRole("checkbox").count()).toBe(0);
 });
+
+test("a failed run continues with the deployed fix, and the new run shows what it has kept", async () => {
+  const { cluster } = fixture;
+  const jobs = (script: string) => ({
+    load: job([], { name: "copy", run: "echo copied the rows" }),
+    report: job(["load"], { name: "render", run: script }),
+  });
+  await cluster.create(workflows, { metadata: { name: "sales", namespace }, spec: { jobs: jobs("exit 3") } });
+  await fail("sales-1", 6, "sales");
+  await cluster.client.of(workflows).patch({ name: "sales", namespace }, { spec: { jobs: jobs("true") } });
+
+  const page = await fixture.open("/ns/default/workflowruns/sales-1");
+  const label = "Continue with current code";
+  await page.getByRole("button", { name: "Retry", exact: true }).click();
+  await page.getByRole("dialog").getByText("krt workflow run --reuse sales-1 -n default").waitFor();
+  await page.getByRole("button", { name: "Cancel" }).click();
+  await page.screenshot({ path: "/tmp/cli-shot0.png" });
+  await page.getByRole("button", { name: label }).click();
+  await page.getByRole("dialog").getByRole("button", { name: label }).click();
+
+  const decisions = () => page.getByRole("region", { name: "Plan" }).getByRole("listitem").allTextContents();
+  await expect.poll(decisions).toEqual(["Keep load it succeeded in sales-1", "Run report it failed in sales-1"]);
+  const name = new URL(page.url()).pathname.split("/").at(-1) ?? "";
+  expect(await cluster.workflowFinished(name)).toMatchObject({
+    spec: { scheduledTime: "2026-03-06T12:00:00Z" },
+    status: { phase: "Succeeded" },
+  });
+  await page.screenshot({ path: "/tmp/cli-shot1.png" });
+
+  await page
+    .getByRole("navigation", { name: "Jobs" })
+    .getByRole("link", { name: /load.*kept/ })
+    .click();
+  const pane = page.getByRole("region", { name: "Job load" });
+  await pane.getByText("copied the rows").waitFor();
+  await page.screenshot({ path: "/tmp/cli-shot2.png" });
+  await pane.getByRole("link", { name: "sales-1" }).click();
+  await page.waitForURL("**/workflowruns/sales-1/load");
+  expect(fixture.pageErrors).toEqual([]);
+});

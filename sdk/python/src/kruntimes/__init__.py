@@ -40,7 +40,7 @@ from .models import CommandExit, FileEvent, FolderResult, OperationInfo, Process
 from .operations import OutputPiece
 from .models import PortUrl
 from .models import BatchInfo, ItemError, ItemFile, ItemResult
-from .models import ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo
+from .models import ActionResult, Gate, JobArtifact, JobInfo, PlannedJobInfo, ReuseInfo, StepInfo, WorkflowRunInfo
 from .models import Snapshot
 from .session import Session
 from .workflows import ActionError, StepLogLine, WorkflowFailedError
@@ -94,9 +94,11 @@ __all__ = [
     "OperationFailedError",
     "OperationInfo",
     "OutputPiece",
+    "PlannedJobInfo",
     "ProcessInfo",
     "PortForward",
     "PortUrl",
+    "ReuseInfo",
     "Revision",
     "Session",
     "SessionCommand",

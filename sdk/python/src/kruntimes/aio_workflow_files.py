@@ -29,7 +29,7 @@ from .definitions import (
 from .errors import NoClusterError, StatusError
 from .replacement import as_deployed, first_version, is_unchanged, replacement
 from .requests import Request, json_request, resource_path
-from .workflows import new_workflow_run
+from .workflows import new_workflow_run, with_selection
 
 STRICT = {"fieldValidation": "Strict"}
 DRY_RUN = {**STRICT, "dryRun": "All"}
@@ -48,10 +48,12 @@ async def prepare_trial(
     inputs: Mapping[str, Any] | None,
     parallelism: int | None,
     timeout_seconds: float | None,
+    selection: Mapping[str, Any],
 ) -> Object:
     """Validates the file, creates its missing objects, uploads its sources, and returns the spec of the trial."""
     definitions = await to_thread(read_definitions, file, api.namespace)
-    run = new_workflow_run(choose_run(file, definitions, workflow), inputs, parallelism, timeout_seconds, "trial", None, None, None)
+    chosen = with_selection(choose_run(file, definitions, workflow), selection)
+    run = new_workflow_run(chosen, inputs, parallelism, timeout_seconds, "trial", None, None, None)
     templates = await _used_templates(api, run["spec"], definitions)
     folders = await to_thread(pack_sources, templates, file)
     missing = []
@@ -66,7 +68,8 @@ async def prepare_trial(
     await api.json(json_request("POST", resource_path(api.namespace, "workflowruns"), preview, params=DRY_RUN))
     for definition in missing:
         await _create(api, definition, STRICT)
-    return as_trial(run["spec"], await upload_sources(api, api.namespace, templates, file, folders))
+    uploaded = await upload_sources(api, api.namespace, templates, file, folders, run["spec"])
+    return as_trial(run["spec"], uploaded)
 
 
 async def deploy_file(api: AsyncApi, file: str | os.PathLike[str]) -> dict[str, str]:

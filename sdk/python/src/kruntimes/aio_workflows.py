@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import os
 import uuid
-from collections.abc import AsyncIterator, Callable, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import suppress
 from time import monotonic
 from typing import Any
@@ -24,7 +24,16 @@ from .errors import KruntimesError, WaitTimeoutError
 from .models import Gate, WorkflowRunInfo
 from .requests import Request, gateway_path, resource_path
 from .source import read_artifact
-from .workflows import StepLogLine, WorkflowFailedError, active_children, find_artifact, info_of, new_workflow_run
+from .workflows import (
+    StepLogLine,
+    WorkflowFailedError,
+    active_children,
+    find_artifact,
+    info_of,
+    new_workflow_run,
+    with_selection,
+    without_none,
+)
 
 CHILD_POLL_SECONDS = 0.5
 """A gate in a child run does not change the parent, so the children are read at this interval."""
@@ -41,6 +50,10 @@ class AsyncWorkflowMethods(AsyncFeature):
         inputs: Mapping[str, Any] | None = None,
         parallelism: int | None = None,
         timeout_seconds: float | None = None,
+        only_jobs: Sequence[str] | None = None,
+        reuse: str | None = None,
+        rerun: Sequence[str] = (),
+        keep: Sequence[str] = (),
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
         annotations: Mapping[str, str] | None = None,
@@ -53,7 +66,8 @@ class AsyncWorkflowMethods(AsyncFeature):
         pressing Ctrl-C, stops the run.
         """
         key = key or uuid.uuid4().hex
-        wanted = new_workflow_run(workflow, inputs, parallelism, timeout_seconds, key, name, labels, annotations)
+        spec = with_selection(workflow, await self._selection(only_jobs, reuse, rerun, keep))
+        wanted = new_workflow_run(spec, inputs, parallelism, timeout_seconds, key, name, labels, annotations)
         try:
             run = await self.wait_for_workflow_run((await self._submit_workflow(wanted, name is not None)).name)
         except BaseException as error:
@@ -71,6 +85,10 @@ class AsyncWorkflowMethods(AsyncFeature):
         inputs: Mapping[str, Any] | None = None,
         parallelism: int | None = None,
         timeout_seconds: float | None = None,
+        only_jobs: Sequence[str] | None = None,
+        reuse: str | None = None,
+        rerun: Sequence[str] = (),
+        keep: Sequence[str] = (),
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
         annotations: Mapping[str, str] | None = None,
@@ -82,9 +100,15 @@ class AsyncWorkflowMethods(AsyncFeature):
         limits the jobs that run at the same time, and `timeout_seconds` limits the whole run. `key` is an idempotency
         key: if you submit a workflow again with the same key, it runs only once. Raises `StatusError` with the code
         404 if the Workflow does not exist.
+
+        `only_jobs` runs only these jobs and the jobs that they need, as a trial. `reuse` is the name of a finished run
+        of the same Workflow, or its UID in the archive. The new run takes over its inputs, its scheduled time and the
+        results that are still valid, and runs the other jobs with the current code. The jobs in `rerun` run even if
+        their results are valid, and the jobs in `keep` are kept even if their code or inputs have changed.
         """
         key = key or uuid.uuid4().hex
-        wanted = new_workflow_run(workflow, inputs, parallelism, timeout_seconds, key, name, labels, annotations)
+        spec = with_selection(workflow, await self._selection(only_jobs, reuse, rerun, keep))
+        wanted = new_workflow_run(spec, inputs, parallelism, timeout_seconds, key, name, labels, annotations)
         return await self._submit_workflow(wanted, name is not None)
 
     async def run_workflow_file(
@@ -95,6 +119,10 @@ class AsyncWorkflowMethods(AsyncFeature):
         inputs: Mapping[str, Any] | None = None,
         parallelism: int | None = None,
         timeout_seconds: float | None = None,
+        only_jobs: Sequence[str] | None = None,
+        reuse: str | None = None,
+        rerun: Sequence[str] = (),
+        keep: Sequence[str] = (),
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
         annotations: Mapping[str, str] | None = None,
@@ -102,7 +130,8 @@ class AsyncWorkflowMethods(AsyncFeature):
         check: bool = False,
     ) -> WorkflowRunInfo:
         """Starts a trial like `submit_workflow_file`, and waits for it to finish like `run_workflow`."""
-        spec = await prepare_trial(self._api, path, workflow, inputs, parallelism, timeout_seconds)
+        selection = await self._selection(only_jobs, reuse, rerun, keep)
+        spec = await prepare_trial(self._api, path, workflow, inputs, parallelism, timeout_seconds, selection)
         return await self.run_workflow(spec, name=name, labels=labels, annotations=annotations, key=key, check=check)
 
     async def submit_workflow_file(
@@ -113,6 +142,10 @@ class AsyncWorkflowMethods(AsyncFeature):
         inputs: Mapping[str, Any] | None = None,
         parallelism: int | None = None,
         timeout_seconds: float | None = None,
+        only_jobs: Sequence[str] | None = None,
+        reuse: str | None = None,
+        rerun: Sequence[str] = (),
+        keep: Sequence[str] = (),
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
         annotations: Mapping[str, str] | None = None,
@@ -125,7 +158,8 @@ class AsyncWorkflowMethods(AsyncFeature):
         Workflow that no other Workflow calls. The other arguments are the same as for `submit_workflow`. Raises
         `WorkflowFileError` if the file cannot be read, or does not have exactly one workflow to run.
         """
-        spec = await prepare_trial(self._api, path, workflow, inputs, parallelism, timeout_seconds)
+        selection = await self._selection(only_jobs, reuse, rerun, keep)
+        spec = await prepare_trial(self._api, path, workflow, inputs, parallelism, timeout_seconds, selection)
         return await self.submit_workflow(spec, name=name, labels=labels, annotations=annotations, key=key)
 
     async def deploy_workflow_file(self, path: str | os.PathLike[str]) -> dict[str, str]:
@@ -212,6 +246,23 @@ class AsyncWorkflowMethods(AsyncFeature):
                 return
             await sleep(0.05)
             run = await read_object(self._api, "workflowruns", name, 403, 404)
+
+    async def _selection(
+        self, only_jobs: Sequence[str] | None, reuse: str | None, rerun: Sequence[str], keep: Sequence[str]
+    ) -> dict[str, Any]:
+        """Returns the fields of a run's spec that select its jobs. Admission adds the inputs of the reused run."""
+        for argument, value in (("only_jobs", only_jobs), ("rerun", rerun), ("keep", keep)):
+            if isinstance(value, str):
+                raise TypeError(f"{argument} must be a list of job IDs, such as [{value!r}]")
+        if reuse is None and (rerun or keep):
+            raise TypeError("rerun and keep require reuse; set reuse to the name of an earlier run")
+
+        selection = without_none(onlyJobs=None if only_jobs is None else list(only_jobs))
+        if reuse is None:
+            return selection
+        earlier = (await read_workflow_run(self._api, reuse))["metadata"]
+        lists = without_none(rerun=list(rerun) or None, keep=list(keep) or None)
+        return {**selection, "reuse": {"name": earlier["name"], "uid": earlier["uid"], **lists}}
 
     async def _submit_workflow(self, wanted: Mapping[str, Any], is_named: bool) -> WorkflowRunInfo:
         # A run of a Workflow that does not exist would only fail.

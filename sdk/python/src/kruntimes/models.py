@@ -487,6 +487,8 @@ class JobInfo:
     """The steps of the current attempt."""
     workflow_run: str | None = None
     """If the job calls a Workflow, the name of the WorkflowRun that it created."""
+    kept_from: str | None = None
+    """If the job's result was reused, the name of the WorkflowRun in which the job ran."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:
@@ -499,6 +501,7 @@ class JobInfo:
             outputs=value.get("outputs", {}),
             steps=tuple(StepInfo.from_json(item) for item in value.get("steps", ())),
             workflow_run=value.get("workflowRun"),
+            kept_from=value.get("keptFrom"),
         )
 
 
@@ -554,6 +557,30 @@ class OperationInfo:
 
 
 @dataclass(frozen=True)
+class PlannedJobInfo:
+    """What a run that reuses results does with one job."""
+
+    id: str
+    """The ID of the job."""
+    decision: str
+    """Whether the job runs, is kept, or is not selected."""
+    message: str
+    """The reason for the decision."""
+    changes: tuple[str, ...] = ()
+    """What has changed since a kept result was computed. If not empty, a fresh run could have another result."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            id=value["id"],
+            decision=value["decision"],
+            message=value["message"],
+            changes=tuple(value.get("changes", ())),
+        )
+
+
+@dataclass(frozen=True)
 class PortUrl:
     """The address at which the gateway serves one port of a session."""
 
@@ -604,6 +631,27 @@ class ProcessInfo:
             terminal=value["terminal"],
             start_time=value["startTime"],
             pid=value.get("pid"),
+        )
+
+
+@dataclass(frozen=True)
+class ReuseInfo:
+    """The plan of a run that reuses results. Secrets and images are not compared."""
+
+    name: str
+    """The name of the reused WorkflowRun."""
+    changed_files: tuple[str, ...] = ()
+    """The source files that were added, edited or removed."""
+    jobs: tuple[PlannedJobInfo, ...] = ()
+    """Why each job runs or is kept."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            name=value["name"],
+            changed_files=tuple(value.get("changedFiles", ())),
+            jobs=tuple(PlannedJobInfo.from_json(item) for item in value.get("jobs", ())),
         )
 
 
@@ -908,6 +956,8 @@ class WorkflowRunInfo:
     """The time at which the run finished."""
     jobs_incomplete: bool | None = None
     """True if the jobs, gates and artifacts are only a summary, because a large run could not be read completely."""
+    reuse: ReuseInfo | None = None
+    """The plan of a run that reuses results. Secrets and images are not compared."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:
@@ -930,4 +980,5 @@ class WorkflowRunInfo:
             start_time=value.get("startTime"),
             completion_time=value.get("completionTime"),
             jobs_incomplete=value.get("jobsIncomplete"),
+            reuse=None if value.get("reuse") is None else ReuseInfo.from_json(value["reuse"]),
         )

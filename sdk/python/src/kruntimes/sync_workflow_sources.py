@@ -20,20 +20,50 @@ Object = dict[str, Any]
 
 
 def upload_sources(
-    api: Api, namespace: str, objects: Sequence[Object], file: str | os.PathLike[str], folders: dict[str, PackedFolder]
+    api: Api,
+    namespace: str,
+    objects: Sequence[Object],
+    file: str | os.PathLike[str],
+    folders: dict[str, PackedFolder],
+    run: Object | None = None,
 ) -> list[Object]:
     """Uploads the folders that `pack_sources` has returned, and returns the objects with the references.
 
-    The Runtimes of the jobs must exist. Raises `SourceFolderError`, or `StatusError` with the code 409 if the Runtimes do not
-    share an artifact store.
+    The Runtimes of the jobs must exist, unless the spec in `run` leaves out the jobs. Raises `SourceFolderError`, or
+    `StatusError` with the code 409 if the Runtimes do not share an artifact store.
     """
     for path, folder in folders.items():
         warn_about_left_out(path, folder)
     results = []
     for each in objects:
         directory = _directory_of(each, file)
-        results.append(each if directory is None else _with_artifact(api, namespace, each, folders[directory]))
+        if directory is None:
+            results.append(each)
+            continue
+        runtime = _choose_runtime(api, namespace, each, _needed_jobs(each, objects, run or {}))
+        results.append(_with_artifact(api, namespace, runtime, each, folders[directory]))
     return results
+
+
+def _needed_jobs(workflow: Object, objects: Sequence[Object], run: Object) -> list[Object]:
+    """Returns the jobs of a Workflow that a run can start. A Workflow that a selected job calls needs all of its jobs."""
+    specs = {each["metadata"].get("name"): _mapping(each.get("spec")) for each in objects if each.get("kind") == "Workflow"}
+    jobs_of = {name: _mapping(spec.get("jobs")) for name, spec in specs.items()}
+    name, top = workflow["metadata"].get("name"), _mapping(run.get("workflowRef")).get("name")
+    if "onlyJobs" not in run or top not in jobs_of:
+        return [_mapping(job) for job in jobs_of[name].values()]
+
+    needed: dict[tuple[str, str], Object] = {}
+    pending = [(top, job_id) for job_id in run["onlyJobs"]]
+    while pending:
+        owner, job_id = key = pending.pop()
+        if key in needed:
+            continue
+        job = needed[key] = _mapping(jobs_of[owner].get(job_id))
+        needs = job.get("needs", [])
+        pending += [(owner, need) for need in ([needs] if isinstance(needs, str) else needs)]
+        pending += [(job["uses"], called) for called in jobs_of.get(job.get("uses"), {})]
+    return [job for (owner, _), job in needed.items() if owner == name]
 
 
 def pack_sources(objects: Sequence[Object], file: str | os.PathLike[str]) -> dict[str, PackedFolder]:
@@ -65,8 +95,8 @@ def _directory_of(definition: Object, file: str | os.PathLike[str]) -> str | Non
     return os.path.abspath(Path(file).parent / path)
 
 
-def _with_artifact(api: Api, namespace: str, workflow: Object, folder: PackedFolder) -> Object:
-    send = upload_sender(api, namespace, _choose_runtime(api, namespace, workflow))
+def _with_artifact(api: Api, namespace: str, runtime: str, workflow: Object, folder: PackedFolder) -> Object:
+    send = upload_sender(api, namespace, runtime)
     stored = upload_and_locate(folder.archive, lambda body: send({**body, "purpose": "WorkflowSource"}))
     source = {key: value for key, value in workflow["spec"]["source"].items() if key != "path"}
     # The name is fixed, so that a checkout in another directory deploys the same Workflow.
@@ -74,13 +104,12 @@ def _with_artifact(api: Api, namespace: str, workflow: Object, folder: PackedFol
     return {**workflow, "spec": {**workflow["spec"], "source": source}}
 
 
-def _choose_runtime(api: Api, namespace: str, workflow: Object) -> str:
+def _choose_runtime(api: Api, namespace: str, workflow: Object, jobs: Sequence[Object]) -> str:
     """A source is one artifact, so all jobs that get it must have the same store."""
 
     def conflict(problem: str) -> StatusError:
         return StatusError(409, "Conflict", f"cannot upload the source of Workflow {workflow['metadata'].get('name')}: {problem}")
 
-    jobs = map(_mapping, _mapping(workflow["spec"].get("jobs")).values())
     names = [_written_runtime(job) for job in jobs if _reads_source(job)]
     named: list[Object] = []
     for name in dict.fromkeys(filter(None, names)):

@@ -164,7 +164,8 @@ def info_of(run: Mapping[str, Any]) -> WorkflowRunInfo:
             "labels": metadata.get("labels", {}),
             "done": status["phase"] in ENDED,
             "succeeded": status["phase"] == "Succeeded",
-            "jobs": {name: _job_of(job) for name, job in jobs.items()},
+            "jobs": {name: _job_of(job) for name, job in jobs.items() if not _is_finished_comparison(name, job, status)},
+            "reuse": _plan_of(status.get("reuse", {})),
             **({"jobsIncomplete": True} if "jobDetails" in status else {}),
             "gates": [
                 _gate_of(metadata["name"], name, step)
@@ -189,7 +190,25 @@ def _gate_of(run: str, job: str, step: Mapping[str, Any]) -> dict[str, Any]:
 
 def _job_of(job: Mapping[str, Any]) -> dict[str, Any]:
     steps = [{"outputs": {}, **step} for step in job.get("steps", [])]
-    return {"attempt": 1, "outputs": {}, **job, "steps": steps, **without_none(workflowRun=job.get("workflowRunName"))}
+    links = without_none(workflowRun=job.get("workflowRunName"), keptFrom=job.get("origin", {}).get("name"))
+    return {"attempt": 1, "outputs": {}, **job, "steps": steps, **links}
+
+
+def _is_finished_comparison(name: str, job: Mapping[str, Any], status: Mapping[str, Any]) -> bool:
+    """The implicit job that compares the sources only matters while jobs wait for it, or if it has failed."""
+    return name == "compare-source" and "comparedOn" in status.get("reuse", {}) and job["phase"] == "Succeeded"
+
+
+def _plan_of(reuse: Mapping[str, Any]) -> dict[str, Any] | None:
+    if "jobs" not in reuse:
+        return None
+    return {"changedFiles": [], **reuse, "jobs": [{"changes": [], **job} for job in reuse["jobs"]]}
+
+
+def with_selection(workflow: str | Mapping[str, Any], selection: Mapping[str, Any]) -> dict[str, Any]:
+    """Returns the spec of a run with the fields `reuse` and `onlyJobs`. A run with `onlyJobs` is a trial."""
+    spec = {"workflowRef": {"name": workflow}} if isinstance(workflow, str) else workflow
+    return {**({"trial": {}} if "onlyJobs" in selection else {}), **spec, **selection}
 
 
 def new_object(
@@ -213,7 +232,7 @@ def new_object(
 
 
 def new_workflow_run(
-    workflow: str | Mapping[str, Any],
+    workflow: Mapping[str, Any],
     inputs: Mapping[str, Any] | None,
     parallelism: int | None,
     timeout_seconds: float | None,
@@ -222,7 +241,7 @@ def new_workflow_run(
     labels: Mapping[str, str] | None,
     annotations: Mapping[str, str] | None,
 ) -> dict[str, Any]:
-    spec: dict[str, Any] = {"workflowRef": {"name": workflow}} if isinstance(workflow, str) else dict(workflow)
+    spec = dict(workflow)
     if timeout_seconds is not None and "timeout" in spec:
         raise TypeError("timeout_seconds cannot be combined with timeout; set only one of them")
     spec |= without_none(

@@ -1,0 +1,115 @@
+import { useLocation } from "preact-iso";
+import { lookupName } from "#api/archive/api.ts";
+import type { JobOrigin, PlannedJob } from "#api/kinds/workflow-reuse.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { outdatedJobs, outdatedWarning } from "#api/workflows/reuse.ts";
+import { isGithubRun, reuseCommand } from "#api/workflows/reuse-command.ts";
+import { isTrial } from "#api/workflows/trials.ts";
+import type { StartRequest } from "#console/protocol.ts";
+import { listOf } from "#util/list-of.ts";
+import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
+import { useObjects } from "../live/objects.ts";
+import { runPath } from "../model/paths.ts";
+import { type ConfirmedAction, ConfirmedActions } from "./confirmed-actions.tsx";
+
+interface RunProps {
+  readonly run: WorkflowRun;
+}
+
+const canContinue = (run: WorkflowRun): boolean =>
+  run.status?.phase === "Failed" && !isGithubRun(run) && whyNotReusable(run, run) === undefined;
+
+/** The console has neither the files of a trial, nor the files of a run with inline jobs. */
+const storedWorkflowOf = (run: WorkflowRun): string | undefined =>
+  isTrial(run) ? undefined : run.spec.workflowRef?.name;
+
+const commandFor = (run: WorkflowRun, rerun?: readonly string[]): string =>
+  `krt ${reuseCommand(run, rerun)} -n ${run.metadata.namespace}`;
+
+/** Starts a new run of the deployed Workflow that reuses a failed run. */
+export function ContinueButton({ run }: RunProps) {
+  const { route } = useLocation();
+  const { namespace = "", name } = run.metadata;
+  const workflow = storedWorkflowOf(run);
+  if (workflow === undefined || !canContinue(run)) return null;
+
+  const action: ConfirmedAction = {
+    label: "Continue with current code",
+    description: `A new run starts with the current version of Workflow ${workflow}, and with the inputs and the scheduled time of this run. It keeps the results that are still valid, and runs the other jobs.`,
+    async perform() {
+      const request: StartRequest = { reuse: lookupName(run) };
+      const started = await apiRequest<{ name: string }>("POST", pathTo("start", namespace, workflow), request);
+      route(runPath(namespace, started.name));
+    },
+  };
+  return <ConfirmedActions actions={[action]} subject={name} />;
+}
+
+/** Replaces the button for a run that only its author can continue. */
+export function ContinueHint({ run }: RunProps) {
+  if (storedWorkflowOf(run) !== undefined || !canContinue(run)) return null;
+  return (
+    <p class="dim">
+      To continue with fixed code, run <code>{commandFor(run)}</code>
+    </p>
+  );
+}
+
+interface OriginProps {
+  readonly namespace: string;
+  readonly origin: JobOrigin;
+  readonly job?: string | undefined;
+}
+
+/** Links to an earlier run. Only its UID identifies it after it has left the cluster, because names can be reused. */
+export function OriginLink({ namespace, origin: { name, uid }, job }: OriginProps) {
+  const selection = { resource: "workflowruns", namespace, fieldSelector: `metadata.name=${name}` } as const;
+  const { objects, synced } = useObjects<WorkflowRun>(selection);
+  const hasLeft = synced && !objects.values().some(({ metadata }) => metadata.uid === uid);
+  return <a href={runPath(namespace, hasLeft ? uid : name, job)}>{name}</a>;
+}
+
+/** Warns about kept results that are older than their code, before anyone approves or uses them. */
+export function OutdatedResults({ run }: RunProps) {
+  const warning = outdatedWarning(run.status);
+  if (warning === undefined) return null;
+
+  const ids = outdatedJobs(run.status).map(({ id }) => id);
+  return (
+    <p class="notice" role="note">
+      <strong>Outdated results:</strong> {warning}. To compute them again after this run has finished, run{" "}
+      <code>{commandFor(run, ids)}</code>
+    </p>
+  );
+}
+
+const decisions: Readonly<Record<PlannedJob["decision"], string>> = { Run: "Run", Keep: "Keep", LeaveOut: "Leave out" };
+
+/** Explains why each job of a run with `spec.reuse` runs or is kept. */
+export function ReusePlan({ run: { metadata, status } }: RunProps) {
+  const reuse = status?.reuse;
+  if (reuse?.jobs === undefined) return null;
+
+  const { jobs, changedFiles = [] } = reuse;
+  return (
+    <section class="card reuse-plan" aria-label="Plan">
+      <h2>
+        Reusing <OriginLink namespace={metadata.namespace ?? ""} origin={reuse} />
+      </h2>
+      <ul>
+        {jobs.map(({ id, decision, message, changes }) => (
+          <li key={id}>
+            <span class="dim">{decisions[decision]}</span> <b>{id}</b>{" "}
+            <span>
+              {message}
+              {changes !== undefined && `; kept despite changes to ${listOf(changes)}`}
+            </span>
+          </li>
+        ))}
+      </ul>
+      {changedFiles.length > 0 && <p>Changed files: {listOf(changedFiles, changedFiles.length)}</p>}
+      <p class="dim">Secrets and images are not compared.</p>
+    </section>
+  );
+}
