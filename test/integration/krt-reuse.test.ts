@@ -7,7 +7,6 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { apiVersion } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { leaveCluster } from "#test/support/archived-runs.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
@@ -110,7 +109,7 @@ test("an author edits a draft until it passes, always with the same command", as
   expect(namesOf(await cluster.client.of(workflows).list({ namespace }))).not.toContain("draft");
 });
 
-test("a deployed run continues with its time and inputs, and never from a trial", async () => {
+test("an archived run continues with its time and inputs, and never from a trial", async () => {
   const { file, define, job, ran } = await project("nightly");
   const deploy = async (script: string) => {
     const jobs = { load: job("load", "true"), report: job("report", script, { needs: ["load"] }) };
@@ -121,7 +120,9 @@ test("a deployed run continues with its time and inputs, and never from a trial"
   const inherited = { scheduledTime: "2026-01-01T00:00:00Z", inputs: { region: "eu" } };
   const spec = { workflowRef: { name: "nightly" }, ...inherited };
   await cluster.create(workflowRuns, { metadata: { name: "nightly-1", namespace }, spec });
-  await cluster.workflowFinished("nightly-1");
+  await cluster.until(workflowRuns, "nightly-1", isArchived);
+  await krt("workflow delete nightly-1");
+  await expect.poll(runNames).not.toContain("nightly-1");
   await ran();
   await deploy("true");
 
@@ -144,8 +145,6 @@ test("a deployed run continues with its time and inputs, and never from a trial"
     expect((await krt(`workflow run ${flags}`)).err).toContain(message);
   expect(await runNames()).toEqual(before);
 
-  await cluster.until(workflowRuns, "nightly-1", isArchived);
-  await leaveCluster(cluster, "nightly-1");
   expect((await krt("workflow run --reuse nightly@latest --dry-run")).out).toMatch(/keep +load +it succeeded/);
   const continued = await krt("workflow run --reuse nightly@latest --name nightly-3");
   expect(continued).toMatchObject({ code: 0, out: "nightly-3\n" });

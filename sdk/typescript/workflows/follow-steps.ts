@@ -14,7 +14,7 @@ export interface FollowSteps {
   readonly attempt?: number | undefined;
   /** Called after all output of earlier attempts has been shown. */
   readonly onCaughtUp?: () => void;
-  /** Called after each change to the run or one of its descendants. */
+  /** Called after each change to the run or one of its descendants, before its new steps are shown. */
   readonly onChange?: (runTree: RunTree) => void;
   readonly signal: AbortSignal;
 }
@@ -34,8 +34,8 @@ export async function followSteps(
   const streams = new StepStreams(show, context);
   const caughtUp = streams.earlier(startedSteps).then(onCaughtUp);
   const onUpdate = (runTree: RunTree) => {
-    streams.current(runTree.run, runTree.used, attempt);
     onChange?.(runTree);
+    streams.current(runTree.run, runTree.used, attempt);
   };
   try {
     const finalTree = await watchWorkflowRun(run, { onChange: onUpdate, signal }, context);

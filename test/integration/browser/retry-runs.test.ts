@@ -148,27 +148,25 @@ test("a failed run continues with the deployed fix, and the new run shows what i
     load: job([], { name: "copy", run: "echo copied the rows" }),
     report: job(["load"], { name: "render", run: script }),
   });
-  await cluster.create(workflows, { metadata: { name: "sales", namespace }, spec: { jobs: jobs("exit 3") } });
-  await fail("sales-1", 6, "sales");
-  await cluster.client.of(workflows).patch({ name: "sales", namespace }, { spec: { jobs: jobs("true") } });
+  await cluster.create(workflows, { metadata: { name: "orders", namespace }, spec: { jobs: jobs("exit 3") } });
+  await fail("orders-1", 6, "orders");
+  await cluster.client.of(workflows).patch({ name: "orders", namespace }, { spec: { jobs: jobs("true") } });
 
-  const page = await fixture.open("/ns/default/workflowruns/sales-1");
+  const page = await fixture.open("/ns/default/workflowruns/orders-1");
   const label = "Continue with current code";
   await page.getByRole("button", { name: "Retry", exact: true }).click();
-  await page.getByRole("dialog").getByText("krt workflow run --reuse sales-1 -n default").waitFor();
+  await page.getByRole("dialog").getByText("krt workflow run --reuse orders-1 -n default").waitFor();
   await page.getByRole("button", { name: "Cancel" }).click();
-  await page.screenshot({ path: "/tmp/cli-shot0.png" });
   await page.getByRole("button", { name: label }).click();
   await page.getByRole("dialog").getByRole("button", { name: label }).click();
 
   const decisions = () => page.getByRole("region", { name: "Plan" }).getByRole("listitem").allTextContents();
-  await expect.poll(decisions).toEqual(["Keep load it succeeded in sales-1", "Run report it failed in sales-1"]);
+  await expect.poll(decisions).toEqual(["Keep load it succeeded in orders-1", "Run report it failed in orders-1"]);
   const name = new URL(page.url()).pathname.split("/").at(-1) ?? "";
   expect(await cluster.workflowFinished(name)).toMatchObject({
     spec: { scheduledTime: "2026-03-06T12:00:00Z" },
     status: { phase: "Succeeded" },
   });
-  await page.screenshot({ path: "/tmp/cli-shot1.png" });
 
   await page
     .getByRole("navigation", { name: "Jobs" })
@@ -176,8 +174,7 @@ test("a failed run continues with the deployed fix, and the new run shows what i
     .click();
   const pane = page.getByRole("region", { name: "Job load" });
   await pane.getByText("copied the rows").waitFor();
-  await page.screenshot({ path: "/tmp/cli-shot2.png" });
-  await pane.getByRole("link", { name: "sales-1" }).click();
-  await page.waitForURL("**/workflowruns/sales-1/load");
+  await pane.getByRole("link", { name: "orders-1" }).click();
+  await page.waitForURL("**/workflowruns/orders-1/load");
   expect(fixture.pageErrors).toEqual([]);
 });
