@@ -116,7 +116,8 @@ test("reusing a run requires permission to get it and to create Runs, even if th
   async function dryRun(name: string): Promise<string> {
     const args = ["create", "--dry-run=server", "--as=ann", "-o", "jsonpath={.spec.inputs}", "-f", "-"];
     const { stdout, stderr } = await attempt("kubectl", args, { input: JSON.stringify(reusing(name)) });
-    return stdout + stderr;
+    // Two of the chart's webhooks check the run in parallel, and the API server names the first that denies it.
+    return stdout + stderr.replace(/admission webhook "[^"]+"/, "admission webhook");
   }
   async function grant(role: string, ...rule: string[]): Promise<void> {
     await kubectl(["create", "role", role, "-n", namespace.name, ...rule]);
