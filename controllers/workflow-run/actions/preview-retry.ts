@@ -7,8 +7,7 @@ import { listOf } from "#workflows/compile/field-error.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { withChangeNotice } from "#workflows/retry/change-notice.ts";
-import { templatesIn } from "#workflows/templates/collect-templates.ts";
-import { readSnapshot } from "#workflows/templates/snapshot.ts";
+import { storedDefinition } from "#workflows/reuse/compiled-run.ts";
 import type { EarlierWork } from "../run/context.ts";
 import { describeAttempt } from "./describe-attempt.ts";
 import { requestObservers } from "./observe-request.ts";
@@ -65,9 +64,7 @@ function preview(
 function planOf({ run, revision }: RetryTarget): WorkflowPlan | undefined {
   // A summary of the jobs does not show which of them must run again.
   if (run.status?.jobDetails !== undefined) return undefined;
-  const read = revision && readSnapshot(revision, run);
-  const snapshot = read?.ok ? read.snapshot : { workflows: [], actions: [] };
-  const spec = run.spec.jobs ? { jobs: run.spec.jobs } : snapshot.workflow?.spec;
-  const compiled = spec && compileWorkflow(spec, { path: "spec", templates: templatesIn(snapshot) });
+  const definition = storedDefinition(run, revision);
+  const compiled = definition && compileWorkflow(definition.spec, { path: "spec", templates: definition.templates });
   return compiled?.ok ? compiled.plan : undefined;
 }

@@ -1,15 +1,11 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { jobMachine, jobStatus, restoreJob } from "#machines/job/machine.ts";
-import type { CommonJobEvent } from "#machines/job/start.ts";
 import { formerInstances, type Reopening, type Skipping } from "#machines/job/status.ts";
-import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
-import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "#machines/job-workflow/machine.ts";
-import { step } from "#machines/lib/settle.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
-import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
+import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { instanceKeys, type Rerun, type RerunInstance, type RetrySet } from "#workflows/retry/retry-set.ts";
 import { memberOf } from "#workflows/values/values.ts";
 import { newInstance, remainingFormerInstances } from "../job/instances.ts";
+import { sendToJob, sendToMatrix } from "../job/send.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 
@@ -33,14 +29,14 @@ export function reopenJobs(
   const next = { ...jobs };
   for (const [id, rerun] of set) {
     const old = memberOf(jobs, id);
-    if (old === undefined) continue;
+    const job = plan.jobs.get(id);
+    if (old === undefined || job === undefined) continue;
     const keys = instanceKeys(jobs, id);
     for (const key of keys) delete next[key];
-    const job = plan.jobs.get(id);
     if (keys.length > 0) Object.assign(next, reopenMatrix(jobs, id, old, rerun, { runAttempt, now, job, keptBy }));
     else
       next[id] =
-        job?.strategy === undefined
+        job.strategy === undefined
           ? reopenJob(job, old, { runAttempt, ...keptBy?.(id) })
           : reopenGroup(old, runAttempt);
   }
@@ -59,7 +55,7 @@ function reopenMatrix(
     job,
     keptBy,
   }: {
-    readonly job: JobPlan | undefined;
+    readonly job: JobPlan;
     readonly runAttempt: number;
     readonly now: number;
     readonly keptBy: KeptBy | undefined;
@@ -84,22 +80,16 @@ function reopenMatrix(
   };
   const placed = rerun.map((each, index) => [instanceKey(id, index), reopenInstance(each)] as const);
   const former = remainingFormerInstances(group.former ?? [], rerun);
-  const started = step(jobMatrixMachine, restoreJobMatrix(group), {
-    type: "MATRIX_RESOLVED",
-    instances: rerun.length,
-    former,
-    now,
-  });
-  return { [id]: jobMatrixStatus(started.snapshot), ...Object.fromEntries(placed) };
+  const started = sendToMatrix(group, { type: "MATRIX_RESOLVED", instances: rerun.length, former, now });
+  return { [id]: started, ...Object.fromEntries(placed) };
 }
 
 function reopenGroup(old: JobStatus, runAttempt: number): JobStatus {
-  const event = { type: "RETRY_REQUESTED", endedAs: old.phase, runAttempt } as const;
-  return jobMatrixStatus(step(jobMatrixMachine, restoreJobMatrix(old), event).snapshot);
+  return sendToMatrix(old, { type: "RETRY_REQUESTED", endedAs: old.phase, runAttempt });
 }
 
-function reopenJob(job: JobPlan | undefined, old: JobStatus, attempts: Omit<Reopening, "endedAs">): JobStatus {
-  return send(job, old, { type: "RETRY_REQUESTED", endedAs: old.phase, ...attempts });
+function reopenJob(job: JobPlan, old: JobStatus, attempts: Omit<Reopening, "endedAs">): JobStatus {
+  return sendToJob(job, old, { type: "RETRY_REQUESTED", endedAs: old.phase, ...attempts });
 }
 
 /**
@@ -108,12 +98,6 @@ function reopenJob(job: JobPlan | undefined, old: JobStatus, attempts: Omit<Reop
 export function skipJob(job: JobPlan, old: JobStatus, runAttempt: number, skipping: Skipping): JobStatus {
   const event = { type: "SKIP_REQUESTED", ...skipping } as const;
   return job.strategy !== undefined && old.matrix === undefined
-    ? jobMatrixStatus(step(jobMatrixMachine, restoreJobMatrix(reopenGroup(old, runAttempt)), event).snapshot)
-    : send(job, reopenJob(job, old, { runAttempt }), event);
-}
-
-function send(job: JobPlan | undefined, old: JobStatus, event: CommonJobEvent): JobStatus {
-  return job && chainOf(job) === undefined
-    ? jobWorkflowStatus(step(jobWorkflowMachine, restoreJobWorkflow(old), event).snapshot)
-    : jobStatus(step(jobMachine, restoreJob(old), event).snapshot);
+    ? sendToMatrix(reopenGroup(old, runAttempt), event)
+    : sendToJob(job, reopenJob(job, old, { runAttempt }), event);
 }
