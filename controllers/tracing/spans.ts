@@ -59,8 +59,9 @@ export function spansOf(
     };
     return span(step.name, step, attributes, step.steps?.flatMap(stepSpans) ?? []);
   };
+  // A kept or adopted job belongs to the trace of the attempt or the run in which it ran.
   const jobs = Object.entries(status.jobs ?? {}).filter(
-    ([, job]) => (job.opened?.runAttempt ?? 1) === (status.attempt ?? 1),
+    ([, job]) => job.origin === undefined && (job.opened?.runAttempt ?? 1) === (status.attempt ?? 1),
   );
   const children = jobs.flatMap(([id, job]) => {
     const used =
