@@ -31,3 +31,9 @@ test.each([
 ])("%j does not name %s", (script, file) => {
   expect(firstNamedFile(script, [file])).toBeUndefined();
 });
+
+test("a long module with many members does not exhaust the memory", () => {
+  const members = Array.from({ length: 6000 }, (_, n) => `m${n}`);
+  const script = `from ${"a.".repeat(16_000)}a import ${members}\nimport train`;
+  expect(firstNamedFile(script, ["train.py"])).toBe("train.py");
+});

@@ -8,28 +8,28 @@ import { isObject } from "#util/json.ts";
 const pathWord = /[\p{L}\p{N}_.@+/-]+/gu;
 const quotedText = /"([^"\n]+)"|'([^'\n]+)'/g;
 const pythonModule = /(?:\bimport|\s-m) +([\w., ]+)/g;
-const pythonMembers = /\bfrom +([\w.]+) +import +(\([\w,\s]*|[\w, ]*)/g;
+/** The length of the module is limited, because it is copied for each member. */
+const pythonMembers = /\bfrom +([\w.]{1,255}) +import +(\([\w,\s]*|[\w, ]*)/g;
 const nodeExtensions = [".js", ".mjs", ".cjs", ".ts", "/index.js", "/index.ts"];
 
 /** Returns the first of these files that a string in the value names, as a path or as a module. */
 export function firstNamedFile(value: unknown, files: readonly string[]): string | undefined {
   if (files.length === 0) return undefined;
 
-  const names = new Set(stringsIn(value).flatMap(namesIn));
-  const ends = new Set([...names].flatMap(endsOf));
+  const baseNames = new Set(files.map(baseName));
+  const strings = [...new Set(stringsIn(value))];
+  const names = [...new Set(strings.flatMap((text) => namesIn(text).filter((name) => baseNames.has(baseName(name)))))];
   // The job can change its directory, or put a prefix such as $PWD before the path.
-  return files.find((file) => ends.has(file) || endsOf(file).some((end) => names.has(end)));
+  return files.find((file) => names.some((name) => endsWithPath(name, file) || endsWithPath(file, name)));
 }
+
+const baseName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
+
+const endsWithPath = (path: string, end: string): boolean => path === end || path.endsWith(`/${end}`);
 
 function stringsIn(value: unknown): string[] {
   if (typeof value === "string") return [value];
   return Array.isArray(value) || isObject(value) ? Object.values(value).flatMap(stringsIn) : [];
-}
-
-/** Returns a path, and the shorter paths with which it ends. */
-function endsOf(path: string): string[] {
-  const parts = path.split("/").slice(-32);
-  return [path, ...parts.map((_, index) => parts.slice(index).join("/"))];
 }
 
 function namesIn(text: string): string[] {
