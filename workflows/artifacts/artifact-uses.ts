@@ -1,8 +1,9 @@
 /** Describes which artifacts a job may download, as far as that is known before the job starts. */
 
 import { type ArtifactReference, isFromJob, matchesPattern } from "../compile/references.ts";
-import { artifactsUsedBy, callOf, type JobPlan, type StepPlan, stepsOf } from "../plan.ts";
+import { artifactsUsedBy, type JobPlan, type StepPlan, stepsOf } from "../plan.ts";
 import { builtinInfo } from "../step-runner/built-in-actions.ts";
+import { withCalledJobs } from "../templates/called-plans.ts";
 
 export interface ArtifactUse {
   readonly producer: string;
@@ -43,10 +44,7 @@ export function mayMatch(artifact: string, { name, pattern }: ArtifactQuery): bo
 
 type Selection = (name: string) => boolean;
 
-function downloadsIn(job: JobPlan): Selection[] {
-  const called = [...(callOf(job)?.plan?.jobs.values() ?? [])];
-  return [...stepsOf(job).flatMap(downloadOf), ...called.flatMap(downloadsIn)];
-}
+const downloadsIn = (job: JobPlan): Selection[] => withCalledJobs(job).flatMap(stepsOf).flatMap(downloadOf);
 
 function downloadOf({ work }: StepPlan): Selection[] {
   const step = actionStepOf(work);

@@ -7,10 +7,11 @@ import { failsRun } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesCommit, usesInputs, usesStrategy } from "../inputs/input-use.ts";
 import { instanceKey, instancesOf } from "../matrix/matrix.ts";
-import { callOf, fetchOf, gateOf, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "../plan.ts";
+import { fetchOf, gateOf, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "../plan.ts";
 import { matchesNode, type Node, type NodeFieldSelector } from "../runs/node-field-selector.ts";
 import { receivesSource } from "../source/source.ts";
 import { stepKind } from "../steps/kinds.ts";
+import { withCalledJobs } from "../templates/called-plans.ts";
 import { headValues, memberOf } from "../values/values.ts";
 import { isCleanupJob, isNoLongerExcluded, isNowExcluded, toleratesCancellationOf } from "./retry-conditions.ts";
 import { type UndoContext, undoneJobs } from "./undone-jobs.ts";
@@ -165,7 +166,7 @@ export function stoppedWorkOf(
 }
 
 export const hasApprovers = (job: JobPlan): boolean =>
-  callOf(job)?.plan?.jobs.values().some(hasApprovers) ?? stepsOf(job).some((step) => gateOf(step)?.approvers);
+  hasGate(job) && withCalledJobs(job).some((each) => stepsOf(each).some((step) => gateOf(step)?.approvers));
 
 const isUndecided = (status: JobStatus | undefined): boolean => status?.phase === "Cancelled" || neverRan(status);
 

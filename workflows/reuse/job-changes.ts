@@ -3,16 +3,17 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { outdatedJobs } from "#api/workflows/reuse.ts";
 import { jsonEqual } from "#util/json.ts";
-import { matrixUsesInputs, usesInputs, usesRunValue } from "../inputs/input-use.ts";
+import { matrixUsesInputs, usesInputs, usesRunValue, usesStrategy } from "../inputs/input-use.ts";
 import type { InputValue } from "../inputs/inputs.ts";
-import { callOf, type JobPlan, type WorkflowPlan } from "../plan.ts";
-import { neverRan } from "../retry/retry-set.ts";
+import type { JobPlan, WorkflowPlan } from "../plan.ts";
+import { hasWorkLeft, neverRan } from "../retry/retry-set.ts";
 import { receivesSource } from "../source/source.ts";
+import { calledPlans, withCalledJobs } from "../templates/called-plans.ts";
 import { instanceStatuses, memberOf } from "../values/values.ts";
 import type { SourceChanges } from "./compare-job.ts";
 import type { CompiledRun } from "./compiled-run.ts";
 import { firstNamedFile } from "./named-files.ts";
-import { type WrittenJob, writtenJob } from "./written-job.ts";
+import { type WrittenJob, writtenJob, writtenMatrix, writtenWorkflows } from "./written-job.ts";
 
 /** The two runs, and the difference between their sources. */
 export interface RunPair {
@@ -31,45 +32,59 @@ export interface Change {
 /** Returns the changes since the job ran, including those that the earlier run has accepted. */
 export function changesOf(job: JobPlan, pair: RunPair): Change[] {
   const { current, earlier } = pair;
+  const { status } = earlier.run;
   const written = writtenJob(current.definition, job.id);
-  const decisive = [
-    ...definitionChanges(written, writtenJob(earlier.definition, job.id)),
+  const accepted = outdatedJobs(status).find(({ id }) => id === job.id)?.changes ?? [];
+  // Files cannot affect a job that its condition has skipped.
+  const hasRun = !neverRan(memberOf(status?.jobs, job.id));
+
+  return [
+    ...definitionChanges(job, written, pair),
     ...changedInputs(pair)
       .filter((name) => usesInputs({ env: current.plan.env }, job, new Set([name])))
       .map((name) => changed(`input ${name}`)),
     ...changedRunValues(job, pair)
       .filter((name) => readsRunValue(current.plan, job, name))
       .map((name) => ({ subject: `run.${name}`, message: `it reads run.${name}, which differs between the runs` })),
-  ];
-  // Files cannot affect a job that its condition has skipped.
-  if (neverRan(memberOf(earlier.run.status?.jobs, job.id))) return decisive;
-
-  const accepted = outdatedJobs(earlier.run.status).find(({ id }) => id === job.id)?.changes ?? [];
-  return [
-    ...decisive,
-    ...calledChanges(job, pair),
-    ...fileChanges(job, written, pair),
+    ...(hasRun ? [...calledChanges(job, pair), ...fileChanges(job, written, pair)] : []),
     ...accepted.map((subject) => ({ subject })),
   ];
 }
 
 /** Whether a job can have other instances than before. */
 export function hasEditedMatrix(job: JobPlan, pair: RunPair): boolean {
-  const [before, after] = [pair.earlier, pair.current].map(({ definition }) => writtenJob(definition, job.id).matrix);
+  const [before, after] = [pair.earlier, pair.current].map(({ definition }) => writtenMatrix(definition, job.id));
   return !jsonEqual(before, after) || matrixUsesInputs(job, new Set(changedInputs(pair)));
 }
 
 const changed = (subject: string): Change => ({ subject, message: `${subject} has changed` });
 
-function definitionChanges(after: WrittenJob, before: WrittenJob): Change[] {
-  const subjects = {
-    job: "its definition",
-    inherited: "the workflow's env, defaults or install",
-    called: "the Workflow that it calls",
-  } as const;
-  const parts = Object.keys(subjects) as (keyof typeof subjects)[];
-  return parts.filter((part) => !jsonEqual(before[part], after[part])).map((part) => changed(subjects[part]));
+function definitionChanges(job: JobPlan, after: WrittenJob, { current, earlier }: RunPair): Change[] {
+  const before = writtenJob(earlier.definition, job.id);
+  const called = [...calledPlans([job]).keys()];
+  const ifDifferent = (subject: string, old: unknown, next: unknown) =>
+    jsonEqual(old, next) ? [] : [changed(subject)];
+
+  const edits = [
+    ...ifDifferent("its definition", before.job, after.job),
+    ...ifDifferent("the workflow's env, defaults or install", before.inherited, after.inherited),
+    ...ifDifferent(
+      "the Workflow that it calls",
+      writtenWorkflows(earlier.definition, called),
+      writtenWorkflows(current.definition, called),
+    ),
+  ];
+  if (edits.length > 0) return edits;
+
+  const earlierLimits = limitsReadBy(earlier.plan.jobs.get(job.id) ?? job);
+  return ifDifferent("strategy.max-parallel or strategy.fail-fast", earlierLimits, limitsReadBy(job));
 }
+
+/** The limits of a matrix affect a result only if an expression reads them. */
+const limitsReadBy = (job: JobPlan): unknown[] =>
+  withCalledJobs(job)
+    .filter((each) => usesStrategy(each, ["fail-fast", "max-parallel"]))
+    .map(({ strategy }) => [strategy?.failFast, strategy?.maxParallel]);
 
 /** An artifact that was uploaded again has a new reference, but the same digest. */
 const contentOf = (value: InputValue | undefined): unknown => (typeof value === "object" ? value.digest : value);
@@ -97,17 +112,11 @@ function changedRunValues({ id }: JobPlan, { current, earlier }: RunPair): strin
   ];
 }
 
-/** Returns a Workflow that a job calls, and all Workflows below it. */
-function calledPlans(job: JobPlan): WorkflowPlan[] {
-  const plan = callOf(job)?.plan;
-  return plan === undefined ? [] : [plan, ...new Set([...plan.jobs.values()].flatMap(calledPlans))];
-}
-
 function readsRunValue(plan: WorkflowPlan, job: JobPlan, name: string): boolean {
   const isReadIn = (called: WorkflowPlan) => called.jobs.values().some((each) => usesRunValue(called, each, name));
   // A called run has its own commit, and its own reason to fail.
   const reachesCalledRuns = ["name", "uid", "attempt"].includes(name);
-  return usesRunValue(plan, job, name) || (reachesCalledRuns && calledPlans(job).some(isReadIn));
+  return usesRunValue(plan, job, name) || (reachesCalledRuns && calledPlans([job]).values().some(isReadIn));
 }
 
 /** Only a called run resolves its Git ref, unless the top-level run has the same source. */
@@ -119,7 +128,7 @@ function calledChanges(job: JobPlan, pair: RunPair): Change[] {
     const isShared = [current, earlier].every(({ plan }) => jsonEqual(plan.source?.fetch?.git, fetch.git));
     return isShared && fetch.ref.expressions.length === 0 && current.run.status?.commit === earlier.run.status?.commit;
   };
-  if (calledPlans(job).every(isUnchanged)) return [];
+  if (calledPlans([job]).values().every(isUnchanged)) return [];
 
   const subject = "the repository of the Workflow that it calls";
   return [{ subject, message: `${subject} may have changed` }];
@@ -132,7 +141,9 @@ function fileChanges(job: JobPlan, written: WrittenJob, { current, earlier, sour
   const usedInputs = Object.entries(current.inputs).filter(([name]) =>
     usesInputs({ env: current.plan.env }, job, new Set([name])),
   );
-  const matrixValues = instanceStatuses(earlier.run.status?.jobs, job.id).map(({ matrix }) => matrix);
+  // An unfinished instance runs anyway, and the fix in its file must not repeat the other instances.
+  const finished = instanceStatuses(earlier.run.status?.jobs, job.id).filter((status) => !hasWorkLeft(status));
+  const matrixValues = finished.map(({ matrix }) => matrix);
   const { job: steps, inherited } = written;
   const named = firstNamedFile(
     [steps, withoutInstall(inherited), matrixValues, usedInputs.map(([, value]) => value)],

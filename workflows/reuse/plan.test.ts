@@ -29,7 +29,8 @@ const gate = (suspend = {}): JobSpec => ({ "runs-on": "bash", needs: "train", st
 interface Version extends Partial<WorkflowSpec> {
   readonly train?: JobSpec;
   readonly action?: ActionSpec;
-  readonly called?: WorkflowSpec;
+  /** The Workflow that every call finds, or a function that finds it by its name. */
+  readonly called?: WorkflowSpec | ((name: string) => WorkflowSpec);
   readonly run?: WorkflowRunSpec;
   readonly status?: Partial<WorkflowRunStatus>;
 }
@@ -47,7 +48,7 @@ interface Case {
 function compile(name: string, { train, action, called, run, status, jobs, ...rest }: Version) {
   const pipeline = { train: train ?? job("python train.py"), report: job("python report.py", { needs: "train" }) };
   const spec = { source: { artifact: folder }, ...rest, jobs: { ...pipeline, ...jobs } };
-  const templates = { action: () => action, workflow: () => called };
+  const templates = { action: () => action, workflow: typeof called === "function" ? called : () => called };
   const object = { metadata: { name, uid: name }, spec: { workflowRef: { name: "w" }, ...run } };
   const compiled = finish(compilingRun({ ...object, status: { phase: "Failed", ...status } }, { spec, templates }));
   return compiled ?? expect.unreachable(`the definition of ${name} is invalid`);
@@ -85,11 +86,20 @@ const reading = (expression: string) => job(`echo "\${{ ${expression} }}"`);
 const usingAction = { "runs-on": "bash", steps: [{ uses: "build" }] };
 const callee = (run: string, more: Partial<WorkflowSpec> = {}) => ({ jobs: { inner: job(run) }, ...more });
 const calling = { train: { uses: "called" }, called: callee("true") };
+const readingLimit = (limit: number): JobSpec => ({
+  ...reading("strategy.max-parallel"),
+  strategy: { matrix: { n: [1] }, "max-parallel": limit },
+});
 const region = (value: string) => ({ region: { default: value } });
 
 describe("a change that --keep overrides", () => {
   const cases: Record<string, [Case, message: string, subject: string]> = {
     "a script": [{ after: { train: job("python train.py --fast") } }, "its definition has changed", "its definition"],
+    "a limit that the job reads": [
+      { before: { train: readingLimit(1) }, after: { train: readingLimit(2) } },
+      "strategy.max-parallel or strategy.fail-fast has changed",
+      "strategy.max-parallel or strategy.fail-fast",
+    ],
     "an Action": [
       { both: { train: usingAction, action: { steps: [{ run: "a" }] } }, after: { action: { steps: [{ run: "b" }] } } },
       "its definition has changed",
@@ -279,6 +289,16 @@ test("other changed files keep a job with a warning, which later runs inherit", 
   expect(plan({ before, files })).toMatchObject({ train: `${kept} [report.py]` });
 });
 
+test("a skipped job inherits its warning too", () => {
+  const origin = { name: "oldest", uid: "oldest" };
+  const decision = { id: "train", decision: "Keep" as const, message: "", changes: ["its definition"] };
+  const before = { status: { reuse: { ...origin, attempt: 1, jobs: [decision] } } };
+  const train: JobStatus = { phase: "Skipped", reason: "NeedsNotSucceeded", origin };
+  expect(plan({ before, results: { train } })).toMatchObject({
+    train: "Keep: it was skipped in oldest [its definition]",
+  });
+});
+
 test("a long list of changes ends with a note that it is incomplete", () => {
   expect(plan({ files: [..."abcdefghi"] })).toMatchObject({ train: `${kept} [a,b,c,d,e,f,g,other files]` });
 });
@@ -298,6 +318,34 @@ test("a matrix runs only its failed and new instances", () => {
   });
   expect(plan({ both, after: matrix(3, 2, 1), results: results(succeeded) })).toMatchObject({
     train: "Run: 1 of its 3 instances must run, and 2 can be kept",
+  });
+});
+
+test("a fix in the file of a failed instance repeats no other instance", () => {
+  const both = { train: job('psql -f "${{ matrix.file }}"', { strategy: { matrix: { file: ["a.sql", "b.sql"] } } }) };
+  const results = {
+    train: { ...failed, instances: 2 },
+    "train.0": { ...succeeded, matrix: { file: "a.sql" } },
+    "train.1": { ...failed, matrix: { file: "b.sql" } },
+  };
+
+  expect(plan({ both, results, files: ["b.sql"] })).toMatchObject({
+    train: "Run: 1 of its 2 instances must run, and 1 can be kept [b.sql]",
+  });
+  expect(plan({ both, results, files: ["a.sql"] })).toMatchObject({ train: "Run: it names a.sql, which has changed" });
+});
+
+test("a Workflow that is called on millions of paths is examined once", () => {
+  const many = (each: JobSpec) => ({ jobs: Object.fromEntries(Array.from({ length: 64 }, (_, n) => [`j${n}`, each])) });
+  const levels = (script: string) => (name: string) =>
+    many(name === "c" ? job(script) : { uses: name === "a" ? "b" : "c" });
+  const calls = Array.from({ length: 8 }, (_, n) => `call${n}`);
+  const jobs = Object.fromEntries(calls.map((id) => [id, { uses: "a", needs: ["train", "report"] }]));
+  const both = { train: { uses: "a" }, jobs, called: levels("true") };
+
+  expect(plan({ both, files: ["helper.py"] })).toMatchObject({ train: kept });
+  expect(plan({ both, after: { called: levels("false") } })).toMatchObject({
+    train: "Run: the Workflow that it calls has changed",
   });
 });
 

@@ -23,26 +23,33 @@ function without<T extends object>(object: T, keys: readonly (keyof T)[]): objec
 /** The parts of a job, as JSON values. Its matrix is separate, because instances are matched by their values. */
 export interface WrittenJob {
   readonly job: unknown;
-  readonly matrix: unknown;
   /** The settings of the workflow that apply to the job, such as `env`. */
   readonly inherited: unknown;
-  /** The Workflow that the job calls, with all of its jobs. */
-  readonly called: unknown;
 }
 
 export function writtenJob(definition: Definition, id: string): WrittenJob {
-  const { spec, templates } = definition;
+  const { spec } = definition;
   const job: JobSpec = memberOf(spec.jobs, id) ?? {};
   const steps = job.steps?.map((step) => writtenStep(step, definition));
   const batch = job.batch && without(job.batch, batchKeys);
-  const called = job.uses === undefined ? undefined : templates.workflow(job.uses);
 
   return {
     job: { ...without(job, jobKeys), steps, batch, hasMatrix: job.strategy !== undefined },
-    matrix: job.strategy && without(job.strategy, ["fail-fast", "max-parallel"]),
     inherited: job.uses === undefined ? inheritedBy(job, spec) : undefined,
-    called: called && writtenWorkflow({ spec: called, templates }),
   };
+}
+
+export function writtenMatrix({ spec }: Definition, id: string): unknown {
+  const strategy = memberOf(spec.jobs, id)?.strategy;
+  return strategy && without(strategy, ["fail-fast", "max-parallel"]);
+}
+
+/** Returns the Workflows with these names, with all of their jobs. */
+export function writtenWorkflows({ templates }: Definition, names: Iterable<string>): unknown[] {
+  return Array.from(names, (name) => {
+    const spec = templates.workflow(name);
+    return spec && writtenWorkflow({ spec, templates });
+  });
 }
 
 function inheritedBy({ source: share }: JobSpec, spec: WorkflowSpec): unknown {
@@ -67,11 +74,12 @@ const writtenAction = (action: ActionSpec): unknown => ({
 function writtenWorkflow(definition: Definition): unknown {
   const { spec } = definition;
   const { inputs, outputs, artifactOutputs } = plainTriggers(spec);
+  const jobWithMatrix = (id: string) => ({ ...writtenJob(definition, id), matrix: writtenMatrix(definition, id) });
   return {
     inputs,
     outputs,
     artifactOutputs: Object.fromEntries(artifactOutputs),
     source: spec.source?.artifact?.digest ?? spec.source?.git,
-    jobs: Object.fromEntries(Object.keys(spec.jobs).map((id) => [id, writtenJob(definition, id)])),
+    jobs: Object.fromEntries(Object.keys(spec.jobs).map((id) => [id, jobWithMatrix(id)])),
   };
 }

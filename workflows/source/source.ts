@@ -11,6 +11,7 @@ import { type FieldError, under } from "../compile/field-error.ts";
 import { compileFetch } from "../git/compile.ts";
 import { callOf, type JobPlan, type SourcePlan, type StepPlan, stepsOf, type WorkflowPlan } from "../plan.ts";
 import { builtinInfo } from "../step-runner/built-in-actions.ts";
+import { calledPlans } from "../templates/called-plans.ts";
 import { compileInstall } from "./install.ts";
 
 /** @param specPath the path of the Workflow's spec */
@@ -98,13 +99,7 @@ export function checkSourceStore(
 
 /** Lists the stored sources of a workflow, and of all Workflows that it can call. */
 export function storedSources(name: string, plan: WorkflowPlan): RunSources {
-  const plans = new Map([[name, plan]]);
-  // The iteration also visits the entries that it adds.
-  for (const { jobs } of plans.values()) {
-    for (const call of jobs.values().map(callOf)) {
-      if (call?.plan !== undefined) plans.set(call.workflow, call.plan);
-    }
-  }
+  const plans = new Map([[name, plan], ...calledPlans(plan.jobs.values())]);
   return [...plans].flatMap(([workflow, { source }]) =>
     source?.artifact ? { workflow, artifact: source.artifact } : [],
   );
