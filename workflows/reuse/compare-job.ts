@@ -3,16 +3,19 @@
  * folders on a Pod.
  */
 
-import { changedPathsIn, maxListedChanges } from "#api/artifacts/comparison.ts";
+import { changedPathsIn } from "#api/artifacts/comparison.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import { compareJobId } from "#api/workflows/reuse.ts";
+import { runtimeName } from "../compile/runtime-name.ts";
+import type { ContextValues } from "../expressions/evaluate.ts";
 import { fetchedFor } from "../git/fetched.ts";
-import { fetchOf, gateOf, type JobPlan, stepsOf, type WorkflowPlan } from "../plan.ts";
+import { instancesOf } from "../matrix/matrix.ts";
+import { chainOf, fetchOf, gateOf, type JobPlan, type StepsWork, stepsOf, type WorkflowPlan } from "../plan.ts";
 import { hasWorkLeft } from "../retry/retry-set.ts";
 import { receivesSource } from "../source/source.ts";
-import { memberOf } from "../values/values.ts";
+import { memberOf, runValues } from "../values/values.ts";
 import type { CompiledRun } from "./compiled-run.ts";
 
 /** How the source differs from the source of the reused run. */
@@ -41,24 +44,41 @@ export function isSameSource(before: StoredSource | undefined, after: StoredSour
   return before.artifact.digest === after.artifact.digest || (before.tree !== undefined && before.tree === after.tree);
 }
 
-/** Returns the Runtime that compares the sources. Returns undefined if that is unnecessary or impossible. */
-export function comparingRuntime(current: CompiledRun, earlier: CompiledRun): string | undefined {
-  const { plan } = current;
+/**
+ * Returns the Runtime that compares the sources. Returns undefined if that is unnecessary or impossible.
+ *
+ * @param readyPods returns the number of ready Pods of a Runtime, or undefined if the Runtime is unknown
+ */
+export function comparingRuntime(
+  current: CompiledRun,
+  earlier: CompiledRun,
+  readyPods: (runtime: string) => number | undefined = () => undefined,
+): string | undefined {
+  const { plan, run, inputs } = current;
   const before = sourceOf(earlier);
   if (before === undefined || isSameSource(before, sourceOf(current))) return undefined;
   if (plan.source?.fetch !== undefined) return plan.source.fetch.git["runs-on"];
 
   const readers = [...plan.jobs.values()].filter((job) => receivesSource(plan, job));
   // The Runtime of a job that is kept may have no Pod.
+  const selected = readers.filter(({ id }) => run.spec.onlyJobs?.includes(id));
   const unfinished = readers.filter(({ id }) => hasWorkLeft(memberOf(earlier.run.status?.jobs, id)));
-  return [...unfinished, ...readers].map(literalRuntime).find((name) => name !== undefined);
+  const values = { ...runValues(run, inputs) };
+  const names = [...new Set([...selected, ...unfinished, ...readers])].flatMap((job) => knownRuntimes(job, values));
+
+  return names.find((name) => readyPods(name)) ?? names.find((name) => readyPods(name) !== undefined) ?? names[0];
 }
 
-function literalRuntime(job: JobPlan): string | undefined {
-  const { work } = job;
-  if (work.kind === "workflow" || (work.kind === "steps" && stepsOf(job).every(gateOf))) return undefined;
-  const runsOn = (work.kind === "steps" && work.host?.runsOn) || work.runsOn;
-  return runsOn.expressions.length === 0 ? runsOn.text : undefined;
+/** Returns the Runtimes that a job can use, unless they depend on other jobs. A matrix counts as its first instance. */
+function knownRuntimes(job: JobPlan, values: ContextValues): string[] {
+  const { id, work, strategy } = job;
+  if (work.kind === "workflow" || (work.kind === "steps" && stepsOf(job).every(gateOf))) return [];
+
+  const matrix = strategy && instancesOf(id, strategy.matrix, values);
+  const contexts = { ...values, ...(matrix?.ok && { matrix: matrix.instances[0]?.values ?? {} }) };
+  const { host, isImage } = chainOf(job) ?? {};
+  const names = [host && runtimeName(host.runsOn, contexts), runtimeName(work.runsOn, contexts, isImage)];
+  return names.flatMap((name) => (name?.ok ? [name.value] : []));
 }
 
 /** Returns the part of the spec that makes a Run compare two sources. */
@@ -86,7 +106,7 @@ export function sourceChanges(
   if (comparison?.phase !== "Succeeded") return { files: [], unknown: "the sources could not be compared" };
 
   const files = changedPathsIn(comparison.outputs);
-  return files ? { files } : { files: [], unknown: `too many files have changed (the limit is ${maxListedChanges})` };
+  return files ? { files } : { files: [], unknown: "the list of changed files is too long" };
 }
 
 /** Adds the job that compares the sources, until the run has its plan. Nothing may repeat the job after that. */
@@ -94,11 +114,19 @@ export function withCompareJob(plan: WorkflowPlan, reuse: ReuseStatus | undefine
   if (reuse?.comparedOn === undefined || reuse.jobs !== undefined || plan.jobs.has(compareJobId)) return plan;
 
   const jobs = [...plan.jobs.values()];
-  const ordered = [...jobs.filter(fetchOf), compareJob(reuse.comparedOn), ...jobs.filter((job) => !fetchOf(job))];
+  const comparison = compareJob(reuse.comparedOn, isolationOn(reuse.comparedOn, jobs));
+  const ordered = [...jobs.filter(fetchOf), comparison, ...jobs.filter((job) => !fetchOf(job))];
   return { ...plan, order: ordered.map(({ id }) => id), jobs: new Map(ordered.map((job) => [job.id, job])) };
 }
 
-function compareJob(runtime: string): JobPlan {
+/** A Runtime may have no shared Pod if all of its jobs are isolated. */
+function isolationOn(runtime: string, jobs: readonly JobPlan[]): Pick<StepsWork, "isolation"> {
+  const chains = jobs.flatMap((job) => chainOf(job) ?? []);
+  const users = chains.filter(({ host, runsOn }) => [host?.runsOn.text, runsOn.text].includes(runtime));
+  return users.length > 0 && users.every(({ isolation }) => isolation === "Pod") ? { isolation: "Pod" } : {};
+}
+
+function compareJob(runtime: string, isolation: Pick<StepsWork, "isolation">): JobPlan {
   const common = { path: "spec.reuse", env: new Map(), continueOnError: false };
   const step = { ...common, name: "compare", index: 0, artifacts: [], work: { kind: "compare" as const } };
   return {
@@ -113,6 +141,6 @@ function compareJob(runtime: string): JobPlan {
     // After a failure, every job that gets the source runs, which costs more than another attempt.
     retry: { attempts: 3, backoffMs: 1000 },
     continueOnError: true,
-    work: { kind: "steps", runsOn: { text: runtime, expressions: [] }, steps: [step] },
+    work: { kind: "steps", runsOn: { text: runtime, expressions: [] }, ...isolation, steps: [step] },
   };
 }

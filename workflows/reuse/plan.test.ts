@@ -4,8 +4,10 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { ReuseSpec } from "#api/kinds/workflow-reuse.ts";
 import type { JobStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { compareJobId } from "#api/workflows/reuse.ts";
 import { finish } from "#util/work.ts";
-import type { SourceChanges } from "./compare-job.ts";
+import { chainOf } from "../plan.ts";
+import { comparingRuntime, type SourceChanges, withCompareJob } from "./compare-job.ts";
 import { compilingRun } from "./compiled-run.ts";
 import { planReuse } from "./plan.ts";
 
@@ -346,6 +348,42 @@ test("a Workflow that is called on millions of paths is examined once", () => {
   expect(plan({ both, files: ["helper.py"] })).toMatchObject({ train: kept });
   expect(plan({ both, after: { called: levels("false") } })).toMatchObject({
     train: "Run: the Workflow that it calls has changed",
+  });
+});
+
+describe("the job that compares the sources", () => {
+  const on = (runtime: string, more: JobSpec = {}) => job("true", { "runs-on": runtime, ...more });
+
+  /** @param readyPods the existing Runtimes */
+  function runtimeFor(version: Version, readyPods: Record<string, number> = {}) {
+    const earlier = compile("first", { ...version, status: { jobs: { train: succeeded, report: failed } } });
+    const source = { artifact: { ...folder, digest: `sha256:${"1".repeat(64)}` } };
+    return comparingRuntime(compile("second", { ...version, source }), earlier, (name) => readyPods[name]);
+  }
+
+  test("prefers a Runtime with a ready Pod, then one that exists, and then the Runtime of a job that must run", () => {
+    const version = { train: on("gpu"), jobs: { report: on("python") } };
+    expect(runtimeFor(version, { gpu: 1, python: 0 })).toBe("gpu");
+    expect(runtimeFor(version, { gpu: 0 })).toBe("gpu");
+    expect(runtimeFor(version, { gpu: 1, python: 1 })).toBe("python");
+    expect(runtimeFor(version)).toBe("python");
+  });
+
+  test("finds a Runtime that an input or a matrix selects", () => {
+    const fromInput = on("${{ inputs.region }}");
+    const fromMatrix = on("${{ matrix.pool }}", { strategy: { matrix: { pool: ["south"] } } });
+    expect(runtimeFor({ train: fromInput, jobs: { report: fromInput }, inputs: region("north") })).toBe("north");
+    expect(runtimeFor({ train: fromMatrix, jobs: { report: fromMatrix } })).toBe("south");
+  });
+
+  test("gets a dedicated Pod if all other jobs of its Runtime do, because the Runtime may have no shared Pod", () => {
+    function isolationWith(report: JobSpec) {
+      const { plan } = compile("second", { train: on("ci", { isolation: "Pod" }), jobs: { report } });
+      const reuse = { name: "first", uid: "first", attempt: 1, comparedOn: "ci" };
+      return chainOf(withCompareJob(plan, reuse).jobs.get(compareJobId) ?? expect.unreachable())?.isolation;
+    }
+    expect(isolationWith(on("bash"))).toBe("Pod");
+    expect(isolationWith(on("ci"))).toBeUndefined();
   });
 });
 

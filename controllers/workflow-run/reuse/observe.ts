@@ -51,9 +51,12 @@ export function runsOf({ run, source, earlier }: ObservedState, status: Workflow
 }
 
 /** Returns what a run records about the earlier run when it starts. */
-export function reuseStart({ current, earlier }: Runs): ReuseStart {
+export function reuseStart({ current, earlier }: Runs, { runtimeOf }: ObservedState): ReuseStart {
   const { metadata, status } = earlier.run;
-  const comparedOn = comparingRuntime(current, earlier);
+  const comparedOn = comparingRuntime(current, earlier, (name) => {
+    const runtime = runtimeOf(name);
+    return runtime && (runtime.status?.readyReplicas ?? 0);
+  });
   return {
     reuse: { name: metadata.name, uid: metadata.uid, attempt: status?.attempt ?? 1, ...(comparedOn && { comparedOn }) },
     authors: authorsOf(earlier.run) ?? [unknownUser],

@@ -67,7 +67,7 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     if (typeof runs === "string") return undefined;
 
     const { compiled, snapshotRef } = source;
-    const reused = runs && reuseStart(runs);
+    const reused = runs && reuseStart(runs, context);
     const trigger = valuesOf(context).dialect?.trigger();
     const sources = storedSources(context.run.spec.workflowRef?.name ?? "", compiled.plan);
     // A called run is deleted with its caller, which still needs its results.
