@@ -510,6 +510,10 @@ const event = {
     "A ControllerRevision that stores the jobs of a large WorkflowRun was deleted or replaced, so the run cannot continue.",
     "Delete the run with krt delete workflowrun/NAME, and start a new run.",
   ],
+  ReusedRunUnavailable: [
+    "The controller could not read the run in `spec.reuse`, so the new run waits.",
+    "If the Event repeats, check the archive's database with krt doctor, and read the controller's log.",
+  ],
   NotArchived: [
     "The WorkflowRun was deleted before the archive could store it.",
     "Check the archive's database with krt doctor, so that later runs are archived.",

@@ -229,6 +229,35 @@ test("a chain of runs repeats only the failed instances, and each instance names
     );
   }));
 
+test("a run whose fix removes the failed instance succeeds only after it has confirmed its results", () =>
+  forAllWithFixture(fc.nat(1), 3, async (failing, fixture) => {
+    const jobs = (n: number[]) => ({ train: job(["one"], { strategy: { matrix: { n }, "fail-fast": false } }) });
+    await prepare(fixture, { jobs: jobs([0, 1]) });
+    for (const n of [0, 1]) await fixture.finish("first", `train.${n}`, "one", n === failing ? "Failed" : "Succeeded");
+    await deploy(fixture, { jobs: jobs([1 - failing]) });
+    await start(fixture, "second", { reuse });
+
+    expect(await fixture.status("second")).toMatchObject({ phase: "Succeeded", reuse: { confirmed: true } });
+  }));
+
+test("a run that cannot read the earlier run reports that, and continues when it can", () =>
+  forAllWithFixture(fc.constant(undefined), 1, async (_, fixture) => {
+    await prepare(fixture);
+    await failReport(fixture);
+    let isDown = true;
+    intercept(fixture.plane, (request) => {
+      if (isDown && request.path.endsWith("/workflowruns/first")) throw new Error("no connection");
+      return request;
+    });
+    await start(fixture, "second", { reuse });
+
+    const message = expect.stringContaining("could not read WorkflowRun first");
+    expect(fixture.recordedEvents).toContainEqual(expect.objectContaining({ reason: "ReusedRunUnavailable", message }));
+    isDown = false;
+    await fixture.plane.elapse(5000);
+    expect(await startedJobs(fixture)).toEqual(["report"]);
+  }));
+
 test("a gate warns its approvers of outdated results, and a Retry can use or repeat a kept job", () =>
   forAllWithFixture(fc.tuple(fc.boolean(), fc.boolean()), 6, async ([isEdited, repeats], fixture) => {
     const approve = job([], { needs: ["report"], steps: [{ name: "gate", suspend: { message: "Publish?" } }] });

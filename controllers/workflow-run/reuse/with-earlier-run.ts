@@ -1,6 +1,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
+import { recordEvent } from "#controllers/status-events.ts";
 import { type ObservedState, planIn, type Source } from "../run/context.ts";
 import { readEarlierRun } from "./read-earlier.ts";
 
@@ -20,6 +22,9 @@ export async function withEarlierRun(
   try {
     return { source, earlier: await readEarlierRun(deps, run) };
   } catch (error) {
+    // The error stays in the controller's log, because it can name the archive's database.
+    const message = `could not read WorkflowRun ${run.spec.reuse.name} from the cluster or the archive; no job starts until it can be read`;
+    recordEvent(deps.recorder, workflowRuns, run, { type: "Warning", reason: "ReusedRunUnavailable", message });
     return { source: { kind: "unavailable", error } };
   }
 }

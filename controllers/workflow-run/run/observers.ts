@@ -108,7 +108,7 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     return message === undefined ? undefined : { message, now };
   },
   JOBS_SUCCEEDED(context, status) {
-    if (sumOf(status) !== "Succeeded") return undefined;
+    if (!hasSucceeded(status)) return undefined;
     // The outputs of the jobs that the user has left out have no value.
     if (context.run.spec.onlyJobs) return { ...outputsSoFar(context, status), now: context.now };
     const { values, artifacts, failure } = readOutputs(evaluateOutputs, context, status);
@@ -117,7 +117,7 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
       : undefined;
   },
   OUTPUTS_FAILED(context, status) {
-    if (sumOf(status) !== "Succeeded" || context.run.spec.onlyJobs) return undefined;
+    if (!hasSucceeded(status) || context.run.spec.onlyJobs) return undefined;
     const { values, failure: result = values } = readOutputs(evaluateOutputs, context, status);
     if (result?.ok !== false) return undefined;
     return { reason: result.reason, message: result.message, ...outputsSoFar(context, status), now: context.now };
@@ -158,6 +158,10 @@ export function outputsSoFar(context: RunContext, status: WorkflowRunFields): Ou
 }
 
 const sumOf = ({ jobs = {} }: WorkflowRunFields) => sumOfJobs(Object.values(jobs));
+
+/** A matrix that adopts all of its remaining instances ends at once, before their results have been confirmed. */
+const hasSucceeded = (status: WorkflowRunFields): boolean =>
+  sumOf(status) === "Succeeded" && (status.reuse === undefined || status.reuse.confirmed === true);
 
 function readOutputs<Result>(
   evaluate: (...args: Parameters<typeof knownOutputs>) => Result,
