@@ -37,8 +37,10 @@ export function* generateCases(seed: number): Generator<AttemptCase> {
     const objects = storeRun(random, finished);
     const changedTemplates = random.some(["Workflow flow", "Action deploy"], 0.15);
 
-    const requests = Array.from({ length: requestsPerRun }, () => generateRequest(random, finished));
-    requests.push(...(finished.shape?.requests ?? []));
+    const requests = Array.from({ length: finished.requests.length > 0 ? 2 : requestsPerRun }, () =>
+      generateRequest(random, finished),
+    );
+    requests.push(...finished.requests);
     for (const request of new Map(requests.map((each) => [JSON.stringify(each), each])).values())
       yield { ...request, finished, objects, plan, changedTemplates, verdict: judge(finished, objects, request) };
   }
@@ -95,17 +97,32 @@ export const wordsOf = (message: string): string[] =>
       .join(" "),
   );
 
-export function changeNotice(changed: readonly string[]): string {
-  if (changed.length === 0) return "";
-  return `; ${listOf(changed)} ${changed.length > 1 ? "have" : "has"} changed since the run started, but the run keeps its original version (to continue the finished run with the current code, use \`krt workflow run --reuse ci -n team\`)`;
+/** @param name finds the run again, which is its UID if it is only in the archive */
+export function changeNotice(changed: readonly string[], { spec, status }: WorkflowRun, name = "ci"): string {
+  const verb = changed.length > 1 ? "have" : "has";
+  const branch = status?.gitSources?.find(({ git, commit }) => git.commitSHA !== commit);
+  const reasons = [
+    changed.length > 0 &&
+      `${listOf(changed)} ${verb} changed since the run started, but the run keeps its original version`,
+    spec.trial && "the trial runs the files that were uploaded earlier, without later edits",
+    branch && `the Git source stays at commit ${branch.commit.slice(0, 7)}, even if its branch has moved`,
+  ].filter(Boolean);
+  if (reasons.length === 0) return "";
+
+  const command = `krt workflow run ${spec.trial ? "-f FILE " : ""}--reuse ${name} -n ${namespace}`;
+  return `; ${reasons.join(", and ")} (to continue the finished run with the current code, use \`${command}\`)`;
 }
 
-function checkDescription(message: string, headline: string, { verdict, retry, changedTemplates }: AttemptCase): void {
+function checkDescription(
+  message: string,
+  headline: string,
+  { verdict, retry, changedTemplates, objects }: AttemptCase,
+): void {
   const description = describeNextAttempt(required(verdict.attempt), retry);
   // A status names at most 20 jobs.
   if (/\b([2-9]\d) jobs will run again/.test(description)) return;
   expect(wordsOf(message), message).toEqual(
-    wordsOf(`WorkflowRun ci ${headline}: ${description}${changeNotice(changedTemplates)}`),
+    wordsOf(`WorkflowRun ci ${headline}: ${description}${changeNotice(changedTemplates, objects.run)}`),
   );
 }
 

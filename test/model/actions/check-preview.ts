@@ -16,7 +16,7 @@ import { namespace, now } from "./stored-objects.ts";
 
 export async function checkPreview(random: RandomStream, testCase: AttemptCase): Promise<void> {
   const { retry = {}, skip, verdict } = testCase;
-  const { client, changed } = clusterOf(random, testCase);
+  const { client, changed, name } = clusterOf(random, testCase);
   const target = await readRetryTarget("ci", testCase.retry, { client, namespace });
   const { reason, message = "" } = skip ? previewSkip(target, skip, now) : previewRetry(target, retry, now);
 
@@ -26,7 +26,7 @@ export async function checkPreview(random: RandomStream, testCase: AttemptCase):
   }
   const attempt = required(verdict.attempt);
   const subject = skip ? `skip ${skippedIds(attempt)}` : "retry WorkflowRun ci";
-  const expected = `If you ${subject}, ${describeNextAttempt(attempt, retry)}${changeNotice(changed)}`;
+  const expected = `If you ${subject}, ${describeNextAttempt(attempt, retry)}${changeNotice(changed, testCase.objects.run, name)}`;
   expect(wordsOf(message), message).toEqual(wordsOf(expected));
 }
 
@@ -85,7 +85,11 @@ function clusterOf(random: RandomStream, { finished, objects, retry = {} }: Atte
     Workflow: workflows.flatMap((each): object[] => sinceStart("Workflow", each)),
     Action: actions.flatMap((each): object[] => sinceStart("Action", each)),
   };
-  return { client: readOnlyClient(byKind, { snapshot, calledRuns: objects.calledRuns }), changed };
+  return {
+    client: readOnlyClient(byKind, { snapshot, calledRuns: objects.calledRuns }),
+    changed,
+    name: isArchived ? metadata.uid : metadata.name,
+  };
 }
 
 const schedule = { on: { schedule: [{ cron: "0 0 * * *" }] } };

@@ -15,26 +15,44 @@ export interface FinishedRun {
   readonly stored: StoredRun;
   readonly phase: "Succeeded" | "Failed";
   readonly shape?: Shape;
+  /** The actions to try, besides the random actions. */
+  readonly requests: readonly Request[];
 }
 
 /** The options of a Retry or of a Skip. */
 export type Request = Pick<Attempt, "retry" | "skip">;
 
+/** Each way to keep work inside a job, also while the instances of a matrix move. */
+const keepingWork: readonly Request[] = [
+  { fromFailedStep: true },
+  { fromFailedStep: true, ignoreCleanup: true },
+  { failedItems: true },
+  { failedItems: true, inputs: { list: "[2,1]" } },
+  { fromFailedStep: true, inputs: { list: "[2]" } },
+].map((retry) => ({ retry }));
+
 /** Returns the run after each of its attempts. */
 export function* generateFinishedRuns(seed: number): Generator<FinishedRun> {
   const random = new RandomStream(seed, "finished run");
   const shape = generateShape(random, seed);
-  const { program, attempts: given } = shape ?? { program: generateGraph(random), attempts: [] };
+  const isSmall = !shape && seed % 2 === 0;
+  const { program, attempts: given } = shape ?? { program: generateGraph(random, isSmall), attempts: [] };
 
   const attempts: Attempt[] = [];
   let request: Request = {};
-  while (attempts.length < (given.length || 3)) {
+  while (attempts.length < (given.length || (isSmall ? 1 : 3))) {
     attempts.push(given[attempts.length] ?? { ...request, ...generateUsers(random) });
     const { outcomes, stored } = interpret({ program, attempts }, uniformTiming(new RandomStream(seed, "timing"), 0));
     const phase = outcomes.at(-1)?.phase;
     if (phase !== "Succeeded" && phase !== "Failed") return;
 
-    const run = { program, stored, phase, ...(shape && { shape }) } as const;
+    const run = {
+      program,
+      stored,
+      phase,
+      requests: isSmall ? keepingWork : (shape?.requests ?? []),
+      ...(shape && { shape }),
+    } as const;
     request = generateRequest(random, run);
     yield run;
   }

@@ -16,6 +16,8 @@ interface GraphContext {
   readonly random: RandomStream;
   readonly actions: Record<string, ActionSpec>;
   readonly workflows: Record<string, WorkflowSpec>;
+  readonly isSmall: boolean;
+  often(probability: number): boolean;
   /** Whether to use a feature. Each graph concentrates on a few features, so that their rules are not hidden. */
   uses(feature: Feature, probability: number): boolean;
 }
@@ -42,10 +44,22 @@ const maxDepth = 2;
 /** Fails a job after its last step. */
 const missingOutput = { missing: embed("steps.first.outputs.missing") };
 
-export function generateGraph(random: RandomStream): Program {
-  const enabled = [...random.pick(themes), ...random.some(features, 0.15)];
-  const uses = (feature: Feature, probability: number) => enabled.includes(feature) && random.chance(probability);
-  const context: GraphContext = { random, actions: {}, workflows: {}, uses };
+/** The features that decide which work a reopened job keeps. */
+const themesOfSmallGraphs: readonly (readonly Feature[])[] = [
+  ["cleanup"],
+  ["cleanup", "conditions"],
+  ["attempts"],
+  ["matrices", "calls"],
+  ["matrices", "batches"],
+  ["calls", "downloads"],
+];
+
+/** @param isSmall generates one or two jobs with twice as many features, for the rules that apply inside a job */
+export function generateGraph(random: RandomStream, isSmall: boolean): Program {
+  const enabled = isSmall ? random.pick(themesOfSmallGraphs) : [...random.pick(themes), ...random.some(features, 0.15)];
+  const often = (probability: number) => random.chance(isSmall ? 2 * probability : probability);
+  const uses = (feature: Feature, probability: number) => enabled.includes(feature) && often(probability);
+  const context: GraphContext = { random, actions: {}, workflows: {}, isSmall, often, uses };
 
   const name = addWorkflow(context, 0);
   const { actions, workflows } = context;
@@ -57,8 +71,8 @@ export function generateGraph(random: RandomStream): Program {
 function addWorkflow(context: GraphContext, depth: number): string {
   const { random, workflows } = context;
   const jobs: Record<string, JobSpec> = {};
-  for (const id of [..."abcdef"].slice(0, depth === 0 ? random.int(3, 6) : random.int(2, 3)))
-    jobs[id] = generateJob(context, { jobs }, depth);
+  const count = context.isSmall ? random.int(1, 2) : depth === 0 ? random.int(3, 6) : random.int(2, 3);
+  for (const id of [..."abcdef"].slice(0, count)) jobs[id] = generateJob(context, { jobs }, depth);
 
   const producer = Object.keys(jobs).find((id) => jobs[id]?.steps && !jobs[id].strategy);
   const name = `flow${Object.keys(workflows).length}`;
@@ -77,9 +91,9 @@ function addWorkflow(context: GraphContext, depth: number): string {
 function generateJob(context: GraphContext, earlier: WorkflowSpec, depth: number): JobSpec {
   const { random, uses } = context;
   const needs = random.some(Object.keys(earlier.jobs), 0.45);
-  const isMatrix = uses("matrices", 0.4);
+  const isMatrix = uses("matrices", depth === 0 ? 0.4 : 0.15);
   const work =
-    depth < maxDepth && uses("calls", 0.4 / (depth + 1))
+    depth < (context.isSmall ? 1 : maxDepth) && uses("calls", 0.4 / (depth + 1))
       ? generateCall(context, depth, filesOf(context, earlier, needs))
       : uses("batches", 0.4)
         ? generateBatch(context, filesOf(context, earlier, needs))
@@ -88,7 +102,7 @@ function generateJob(context: GraphContext, earlier: WorkflowSpec, depth: number
   return {
     ...(needs.length > 0 && { needs }),
     ...(needs.length > 0 && generateCondition(context, earlier, needs, isMatrix)),
-    ...(isMatrix && generateStrategy(random)),
+    ...(isMatrix && generateStrategy(context)),
     ...(random.chance(0.06) && { "continue-on-error": random.pick([true, embed("inputs.flag")]) }),
     ...work,
   };
@@ -120,10 +134,10 @@ function generateCondition({ random, uses }: GraphContext, earlier: WorkflowSpec
   return uses("conditions", 0.5) && { if: random.pick(["inputs.flag", "!inputs.flag", ...onAttempts, ...afterGates]) };
 }
 
-const generateStrategy = (random: RandomStream): JobSpec => ({
+const generateStrategy = ({ random, often }: GraphContext): JobSpec => ({
   strategy: {
     matrix: {
-      size: random.chance(0.5) ? embed("fromJSON(inputs.list)") : [1, 2, random.pick([3, 3, embed("inputs.text")])],
+      size: often(0.5) ? embed("fromJSON(inputs.list)") : [1, 2, random.pick([3, 3, embed("inputs.text")])],
       ...(random.chance(0.2) && { exclude: [{ size: 3 }] }),
     },
     "fail-fast": random.chance(0.4),
@@ -224,13 +238,13 @@ function generateSteps(context: GraphContext, owner: "job" | "matrix" | "action"
 
   return ["one", "two", "three"].slice(0, random.int(1, 3)).map((id) => ({
     id,
-    ...(uses("cleanup", 0.15) && { if: random.pick(["always()", "failure()"]) }),
+    ...(uses("cleanup", owner === "action" ? 0.3 : 0.15) && { if: random.pick(["always()", "failure()"]) }),
     ...(uses("conditions", 0.15) && { if: random.pick(["false", "always()"]) }),
     ...(uses("attempts", 0.3) && { env: { ATTEMPT: embed("run.attempt") } }),
     ...(random.chance(0.05) && { "continue-on-error": true }),
-    ...(owner !== "action" && random.chance(0.15)
+    ...(owner !== "action" && context.often(0.2)
       ? { uses: addAction(context) }
-      : { run: random.chance(0.2) ? failures[owner === "matrix" ? 1 : random.int(0, 1)] : "sim lasts 1000" }),
+      : { run: context.often(0.2) ? failures[owner === "matrix" ? 1 : random.int(0, 1)] : "sim lasts 1000" }),
   })) as StepSpec[];
 }
 

@@ -66,10 +66,13 @@ export function checkFeatures(features: Features): void {
     expect(results[0]?.reason ?? changed, where).toEqual(expectedResult(features, request));
 
     const hasNewInputs = request === "other inputs" && features.kind !== "inline";
-    expect([displayName, trigger !== undefined], where).toEqual([
+    expect([displayName, trigger !== before.context.status.trigger], where).toEqual([
       hasNewInputs ? "Deploy blue" : undefined,
       hasNewInputs && features.kind === "github",
     ]);
+    // A GitHub workflow cannot reuse results.
+    const advice = features.kind === "github" ? "start a new run" : "--reuse ci";
+    if (changed.length > 0) expect(results[0]?.message, where).toContain(advice);
     if (request === "Skip") expect(jobs.use?.message, where).toBe("skipped by WorkflowAction act");
   }
 }
@@ -167,6 +170,7 @@ function targetOf(features: Features): ActionTarget {
     status: {
       phase: "Failed",
       completionTime: timestamp(now - 1000),
+      ...(kind === "github" && { trigger: { event: "earlier" } }),
       jobs: {
         build: { phase: "Succeeded", artifacts: { [name]: ref } },
         use: { phase: "Failed", steps: stepStatuses(features) },
@@ -184,5 +188,12 @@ function targetOf(features: Features): ActionTarget {
   } as const;
   const batch = { metadata: { name: "batch", uid: "holder" }, spec: { runtime: "bash" } };
   const holder = kind === "batch" ? { batches: [batch] } : { runUids: ["holder"] };
-  return { run, plan, jobWorkspaces: [workspace], ...(features.artifact !== "without its Run" && holder), now };
+  return {
+    run,
+    plan,
+    changedTemplates: ["Action setup"],
+    jobWorkspaces: [workspace],
+    ...(features.artifact !== "without its Run" && holder),
+    now,
+  };
 }

@@ -69,6 +69,7 @@ function stoppedGates(turn: number, random: RandomStream): Shape {
     build: job([], [{ id: "one", run: `sim lasts ${byTurn(turn, [0, 0, 0, 2000])}` }]),
     ask: job(["build"], [gate({ ...approvers })], { strategy, ...(turn % 4 === 0 && { if: "run.attempt == 1" }) }),
     deploy: job(["ask"], [fails], { if: approvers ? "always()" : "!failure()" }),
+    publish: job(["deploy"], [succeeds]),
     report: job(["ask", "deploy"], [succeeds], { if: "!failure() && !cancelled()" }),
   };
   const retry = { nodeFieldSelector: "job=deploy" };

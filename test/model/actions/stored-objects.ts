@@ -87,15 +87,31 @@ export function storeRun(random: RandomStream, { program, stored, phase, shape }
   const expiredArtifacts = [{ storedBefore: timestamp(start + 1), retentionSeconds: 600 }];
   const run = {
     metadata: { ...metadata, ...(deletion && { annotations: deletion }) },
-    spec: { ...spec, ...random.pick([{}, {}, { suspend: true }, { shutdown: "Stop" as const }]) },
+    spec: {
+      ...spec,
+      ...random.pick([{}, {}, { suspend: true }, { shutdown: "Stop" as const }]),
+      ...(random.chance(0.1) && { trial: { workflows: program.workflows } }),
+    },
     status: {
       ...status,
+      ...(status.commit && { gitSources: [fetchedSource(random, status.commit)] }),
       ...(artifactLoss === "archived" && { restoredFrom: { uid: "old", originalUid: "old" } }),
       ...(artifactLoss === "earlierExpiry" && { expiredArtifacts }),
     },
   };
   return { ...objects, run };
 }
+
+/** The source names the default branch, another branch, or the commit. */
+const fetchedSource = (random: RandomStream, commit: string) => ({
+  git: {
+    repoURL: "https://git.example.com/app.git",
+    "runs-on": "bash",
+    ...random.pick([{}, { commitSHA: "main" }, { commitSHA: commit }]),
+  },
+  commit,
+  artifact: artifact("kruntimes-git-source", "fetch"),
+});
 
 function runObject(context: StoreContext, owner: Owner, spec: WorkflowRunSpec, phase: "Succeeded" | "Failed") {
   const { stored, name } = owner;
@@ -139,12 +155,16 @@ function jobStatusOf(context: StoreContext, owner: Owner, id: string, result: Jo
   const { workspace, ...files } = storeWorkspace(context, owned, common);
   const { batchName, ...batch } = storeBatch(context, owned);
   const { childFields, ...child } = storeChild(context, owned, common);
-  const { refs, artifacts } = storeArtifacts(context, owned);
+  // The Runs and the child run of an adopted job belong to an earlier run.
+  const isAdopted = phase === "Succeeded" && !matrix && !instances && id !== "source" && context.random.chance(0.15);
+  if (isAdopted) Object.assign(result, { called: undefined });
+  const { refs, artifacts } = storeArtifacts(context, owned, isAdopted);
   const status: JobStatus = {
     ...common,
     ...(result.steps && { steps: stepStatuses(context.program, spec.steps, result.steps, reason) }),
     ...(batchName && { batchName }),
     ...(refs.length > 0 && { artifacts: Object.fromEntries(refs.map((ref) => [ref.name, ref])) }),
+    ...(isAdopted && { origin }),
     ...workspace,
     ...childFields,
   };
@@ -211,6 +231,7 @@ function stepStatuses(
   });
 }
 
+const origin = { name: "earlier", uid: "uid-earlier" };
 const archive = archiveOf("save");
 const deletionTimestamp = timestamp(end);
 
@@ -338,13 +359,17 @@ function storeChild(
   return { childFields, child };
 }
 
-function storeArtifacts({ random, artifactLoss, runUids }: StoreContext, { owner, id, spec, result }: OwnedJob) {
+function storeArtifacts(
+  { random, artifactLoss, runUids }: StoreContext,
+  { owner, id, spec, result }: OwnedJob,
+  isAdopted: boolean,
+) {
   const refs: ArtifactRef[] = [];
   const artifacts = Object.keys(result.artifacts ?? {}).map((name) => {
     const isHit = random.chance(0.4);
     const runUid = `${owner.name}-${id}-${name}`;
-    const lacksRun =
-      spec.uses !== undefined || artifactLoss === "archived" || (artifactLoss === "deletedRuns" && isHit);
+    const isKeptByStatus = spec.uses !== undefined || isAdopted;
+    const lacksRun = isKeptByStatus || artifactLoss === "archived" || (artifactLoss === "deletedRuns" && isHit);
     if (!lacksRun) runUids.push(runUid);
 
     const retention = { expiry: secondsSinceEnd, earlierExpiry: 600 }[artifactLoss as string];
@@ -355,8 +380,8 @@ function storeArtifacts({ random, artifactLoss, runUids }: StoreContext, { owner
     return {
       name,
       loss: artifactLoss === "deletedByUser" ? "was deleted by a user" : expiry,
-      // The status of a calling job, and the archive, keep an artifact without its Run.
-      isRunDeleted: artifactLoss === "deletedRuns" && isHit && spec.uses === undefined,
+      // The status of a calling or adopted job, and the archive, keep an artifact without its Run.
+      isRunDeleted: artifactLoss === "deletedRuns" && isHit && !isKeptByStatus,
     };
   });
   return { refs, artifacts };

@@ -47,6 +47,10 @@ export const workflowAction: MeasuredLifecycle = {
       reason: "These helpers belong to the observers of jobs and runs.",
       tests: ["test/model/situations/job.test.ts", "test/model/situations/workflow-run.test.ts"],
     }),
+    "api/workflows/reuse-command.ts#reuseCommand": {
+      reason: "krt and the console print the same command, and its flags decide nothing about an action.",
+      tests: ["test/integration/krt-reuse.test.ts"],
+    },
     "workflows/inputs/inputs.ts": {
       reason: "Inputs are converted and validated as when a run is created.",
       tests: ["workflows/inputs"],

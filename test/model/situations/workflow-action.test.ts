@@ -206,7 +206,7 @@ test.each(seedRanges(400, 200))(
   (first, last) => forSeeds(first, last, (seed) => checkWaitingRun(generateWaitingRun(seed))),
 );
 
-test.each(seedRanges(150, 15))(
+test.each(seedRanges(240, 30))(
   "workflow-action: the real observers agree with the oracle about Retries and Skips of the runs %i to %i",
   (first, last) =>
     forSeeds(first, last, async (seed) => {
