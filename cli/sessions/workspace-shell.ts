@@ -78,14 +78,21 @@ export async function runInteractively(
   const { env } = cluster;
   await rejectOldPod(command.workspace, cluster);
 
-  try {
-    const session = await open(command.run, timeout, idleTimeout, cluster);
-    env.err.write(`krt: session ${session.name} is open for ${printable(command.subject)}\n`);
-    env.err.write("krt: warning: the output of a session is not masked, so it can show the values of Secrets\n");
-    return await runUntilIdle(session, command, idleTimeout, env).finally(() => close(session, env));
-  } catch (error) {
-    throw withAdvice(error);
-  }
+  const session = await open(command.run, timeout, idleTimeout, cluster).catch((cause: unknown) => {
+    if (!(cause instanceof SessionEndedError)) throw cause;
+    // The usual advice for this error is about `krt session`.
+    throw new CliError(cause.message, { cause, exitCode: exitCodes.noExitCode });
+  });
+  env.err.write(`krt: session ${session.name} is open for ${printable(command.subject)}\n`);
+  env.err.write("krt: warning: the output of a session is not masked, so it can show the values of Secrets\n");
+
+  const [result] = await Promise.allSettled([runUntilIdle(session, command, idleTimeout, env)]);
+  const ended = await close(session, env);
+  if (result.status === "fulfilled") return result.value;
+
+  // The cursor is usually after a prompt.
+  if (command.interaction === "terminal") env.err.write("\n");
+  throw result.reason instanceof SessionEndedError ? endedEarly(session.name, ended, result.reason) : result.reason;
 }
 
 /** The scheduler would keep the session waiting forever, because a workspace cannot change its Pod. */
@@ -162,21 +169,22 @@ async function runUntilIdle(
   });
 }
 
-/** If this fails, the session ends with its lease. The command's result matters more than that error. */
-async function close(session: Session, { clock }: Environment): Promise<void> {
+/** Returns the ended Run. If closing fails, the session ends with its lease, so the command's result matters more. */
+async function close(session: Session, { clock }: Environment): Promise<Run | undefined> {
   const timeout = new AbortController();
   const cancelTimer = clock.after(closeTimeoutMs, () => timeout.abort());
-  await session
+  return session
     .close()
     .then(() => session.run.wait({ signal: timeout.signal }))
-    .catch(() => {})
+    .catch(() => undefined)
     .finally(cancelTimer);
 }
 
-/** The usual advice for these errors is about `krt session`. */
-function withAdvice(cause: unknown): unknown {
-  if (!(cause instanceof SessionEndedError)) return cause;
-
-  const advice = "Run the command again to open a new session. This works while the job's Pod has its files.";
-  return new CliError(cause.message, { cause, advice, exitCode: exitCodes.rejected });
+/** Uses the same exit codes as a task. */
+function endedEarly(name: string, run: Run | undefined, cause: Error): CliError {
+  return new CliError(`session ${name} has ended: ${printable(run?.status?.message ?? cause.message)}`, {
+    cause,
+    advice: "You can open a new session for as long as the job's Pod has its files.",
+    exitCode: run?.status?.phase === "Timeout" ? exitCodes.attemptTimeout : exitCodes.noExitCode,
+  });
 }

@@ -131,13 +131,14 @@ jobs:
   expect((await krt("workflow", "describe", "github")).out).toContain("sh -c ls");
 });
 
-test("a shell needs a terminal and a current Pod, and is closed when it is idle", async () => {
+test("a shell needs a terminal and a current Pod, and is closed when it is idle or times out", async () => {
   await finishedJob("idle", { steps: [{ run: "false" }] });
   expect(await krt("workflow", "exec", "idle")).toMatchObject({ code: 2, err: expect.stringContaining("a terminal") });
 
   const { code, err } = await pipedShell("idle", "--idle-timeout", "1s").ended;
   expect({ code, err }).toEqual({ code: 3, err: expect.stringContaining("no input or output for 1s") });
   expect((await krt("session", "list")).out).not.toContain("exec-");
+  expect(await pipedShell("idle", "--timeout", "2s").ended).toMatchObject({ code: 124 });
 
   const [{ metadata } = named("")] = await cluster.pods("bash");
   const setVersion = (version: string) =>
