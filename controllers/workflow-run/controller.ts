@@ -311,10 +311,12 @@ export function createWorkflowRunController(
   function earlierWorkOf(run: WorkflowRun): EarlierWork {
     const calledRuns = family.calledBy(run);
     const uids = [run, ...calledRuns].map(({ metadata }) => metadata.uid);
+    const jobWorkspaces = uids.flatMap((uid) => informers.workspaces.byIndex("owner", uid));
     return {
       calledRuns,
       batches: uids.flatMap((uid) => informers.batches.byIndex("owner", uid)),
-      jobWorkspaces: uids.flatMap((uid) => informers.workspaces.byIndex("owner", uid)),
+      jobWorkspaces,
+      workspaceRuns: jobWorkspaces.flatMap((workspace) => informers.runs.byIndex("workspace", keyOf(workspace))),
     };
   }
 

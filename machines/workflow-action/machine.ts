@@ -203,6 +203,8 @@ export const workflowActionMachine = setup({
     aConditionIsUncertain: (_, retry: facts.Retry) => partial.findUncertainCondition(retry) !== undefined,
     /** With `fromFailedStep`, a job has lost its workspace, its services or its child run. */
     keptWorkIsLost: (_, retry: facts.Retry) => partial.findLostWork(retry) !== undefined,
+    /** With `fromFailedStep`, a session is open in the workspace in which a job would continue. */
+    aSessionIsOpen: (_, retry: facts.Retry) => partial.findOpenSession(retry) !== undefined,
     /** The Skip selects no job that failed or was stopped. */
     noFailedJobSelected: (_, { selected }: skip.Skip) => selected.length === 0,
     /** A selected job needs another selected job, directly or indirectly. */
@@ -420,6 +422,13 @@ export const workflowActionMachine = setup({
             target: "Failed",
             actions: reject("CannotContinueJob", partial.findLostWork),
             description: "The results of the finished steps no longer exist.",
+            meta: { writer: "controller", reason: "CannotContinueJob" },
+          },
+          {
+            guard: { type: "aSessionIsOpen", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CannotContinueJob", partial.findOpenSession),
+            description: "Someone may still be changing the files of a job.",
             meta: { writer: "controller", reason: "CannotContinueJob" },
           },
           {

@@ -22,6 +22,8 @@ interface StepFacts {
   readonly workspace?: WorkspaceFacts | undefined;
   /** The files are in the artifact store, or their terminating Pod is still saving them. */
   readonly isSaved?: boolean;
+  /** An unfinished session in the workspace. */
+  readonly openSession?: string | undefined;
   readonly hasServices: boolean;
   readonly isGithubJob: boolean;
   readonly attemptUse: AttemptUse;
@@ -104,6 +106,11 @@ const lostWork: Rule = ({ steps, call }) => {
   return call.hasMoved ? "its position in the matrix has changed" : undefined;
 };
 
+/** The job would run while a person changes its files. Unlike the other rules, this one is temporary. */
+const openSession: Rule = ({ steps }) =>
+  steps?.openSession &&
+  `session ${steps.openSession} is open in its workspace; exit that shell, or run: krt session close --now ${steps.openSession}`;
+
 /** Returns why the workspace of a finished job cannot run more commands, or undefined if it can. */
 export function whyNotReusable(workspace: WorkspaceFacts | undefined): string | undefined {
   if (workspace === undefined || workspace.phase === "Released") return "its workspace no longer exists";
@@ -142,3 +149,4 @@ export const findCleanupStep = firstViolation(cleanupStep);
 export const findCleanupJob = firstViolation(cleanupJob);
 export const findUncertainCondition = firstViolation(uncertainCondition);
 export const findLostWork = firstViolation(lostWork);
+export const findOpenSession = firstViolation(openSession);

@@ -149,6 +149,18 @@ test("a shell needs a terminal and a current Pod, and is closed when it is idle 
   expect(rejected).toMatchObject({ code: 5, err: expect.stringContaining("runs an older release") });
 });
 
+test("a Retry from the failed step is rejected until the shell has exited, and then finds its changes", async () => {
+  await finishedJob("fix", { steps: [{ run: "test -e fixed" }] });
+  const { input, ended } = pipedShell("fix");
+  await expect.poll(async () => (await krt("session", "list")).out).toMatch(/exec-\w+ +Ready/);
+  const retry = (...flags: string[]) => krt("workflow", "retry", "fix", "--from-failed-step", ...flags);
+
+  for (const flags of [["--dry-run"], []]) expect((await retry(...flags)).err).toMatch(/session exec-\w+ is open/);
+  input.end("touch fixed");
+  await ended;
+  expect(await retry("--follow")).toMatchObject({ code: 0 });
+});
+
 test("a session in a workspace keeps its settings after an agent restart, and cannot be paused or saved", async () => {
   await cluster.create(persistentWorkspaces, {
     ...named("files"),

@@ -1,6 +1,8 @@
 /** Finds the steps that a Retry from the failed step would keep. */
+
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { savedArchive } from "#api/workspaces/save.ts";
 import type { KeptSteps } from "#machines/job/status.ts";
 import { newStep } from "#machines/step/machine.ts";
@@ -22,19 +24,25 @@ interface StartedJob {
 
 /** Yields the unsuccessful jobs of the retry set in which a step has run. */
 export function* startedJobs(context: AttemptContext): Generator<StartedJob> {
-  const { run, plan, changedInputs, jobWorkspaces = [] } = context;
+  const { run, plan, changedInputs, jobWorkspaces = [], workspaceRuns = [] } = context;
   const workspaces = new Map(jobWorkspaces.map((workspace) => [workspace.metadata.name, workspace]));
+  const openSessions = workspaceRuns.filter(
+    ({ spec, status }) => spec.mode?.session !== undefined && !isTerminal(status?.phase),
+  );
   for (const { job, status, facts } of unsuccessfulJobs(context)) {
     if (!status.steps?.some(hasRun)) continue;
     const plans = stepsOf(job);
     const { finished, ...split } = splitAtFailedStep(plans, status);
-    const workspace = workspaces.get(workspaceNameOf(run, facts.id, status));
+    const workspaceName = workspaceNameOf(run, facts.id, status);
+    const workspace = workspaces.get(workspaceName);
+    const session = openSessions.find(({ spec }) => spec.workspace?.name === workspaceName);
     const savedFiles = savedFilesOf(status, workspace);
     const isSaved = savedFiles !== undefined || (workspace?.status?.phase === "Lost" && survivesPod(workspace));
     const steps = {
       ...split,
       workspace: workspaceFacts(workspace),
       ...(isSaved && { isSaved }),
+      ...(session && { openSession: session.metadata.name }),
       hasServices: hasServices(job),
       isGithubJob: job.github !== undefined,
       attemptUse: attemptUseOf(plan, job, finished),

@@ -57,7 +57,11 @@ export function planAttempt(context: AttemptContext): AttemptPlan {
     keptSteps: new Map(jobsWithKeptWork.map(({ facts, kept }) => [facts.id, kept])),
     keptCalls: planCalls(calls, context),
   };
-  const ownFacts = [...started.filter(({ hasFinishedWork }) => hasFinishedWork), ...calls].map(({ facts }) => facts);
+  // A job that keeps only its files could start over instead, but that would discard what a session has changed.
+  const judgedJobs = jobsWithKeptWork.filter(
+    ({ hasFinishedWork, facts }) => hasFinishedWork || facts.steps?.openSession,
+  );
+  const ownFacts = [...judgedJobs, ...calls].map(({ facts }) => facts);
   return {
     context,
     ...keptWork,

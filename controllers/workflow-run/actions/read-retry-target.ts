@@ -37,11 +37,12 @@ export async function readRetryTarget(
     callers = called;
   }
   const owners = [run, ...calledRuns.filter(({ status }) => status?.phase !== "Succeeded")];
-  const [revision, childRuns, childBatches, workspaces] = await Promise.all([
+  const [revision, childRuns, childBatches, workspaces, execRuns] = await Promise.all([
     readRevision(client, run),
     childrenOf([run], client.of(runs)),
     childrenOf(owners, client.of(batches)),
     retry?.fromFailedStep ? childrenOf(owners, client.of(persistentWorkspaces)) : [],
+    retry?.fromFailedStep ? childrenOf(owners, client.of(runs), labels.exec) : [],
   ]);
   return {
     run,
@@ -50,6 +51,7 @@ export async function readRetryTarget(
     calledRuns,
     batches: childBatches,
     jobWorkspaces: workspaces,
+    workspaceRuns: execRuns,
     changedTemplates: await readChangedTemplates(client, run, revision),
   };
 }
@@ -59,11 +61,15 @@ const hasCalls = ({ status }: WorkflowRun): boolean => Object.values(status?.job
 /** Keeps the URL of a list request short. */
 const ownersPerRequest = 64;
 
-async function childrenOf<T extends KubeObject>(owners: readonly WorkflowRun[], api: ResourceClient<T>): Promise<T[]> {
+async function childrenOf<T extends KubeObject>(
+  owners: readonly WorkflowRun[],
+  api: ResourceClient<T>,
+  ownerLabel: string = labels.workflowRunUID,
+): Promise<T[]> {
   const lists: (readonly T[])[] = [];
   for (let start = 0; start < owners.length; start += ownersPerRequest) {
     const uids = owners.slice(start, start + ownersPerRequest).map(({ metadata }) => metadata.uid);
-    const labelSelector = `${labels.workflowRunUID} in (${uids.join(",")})`;
+    const labelSelector = `${ownerLabel} in (${uids.join(",")})`;
     lists.push((await listAll(api, { namespace: owners[0]?.metadata.namespace, labelSelector })).items);
   }
   return lists.flat();

@@ -59,6 +59,8 @@ export interface EarlierWork {
   readonly calledRuns?: readonly WorkflowRun[];
   readonly batches?: readonly Batch[];
   readonly jobWorkspaces?: readonly PersistentWorkspace[];
+  /** Includes the sessions in those workspaces. */
+  readonly workspaceRuns?: readonly Run[];
   /** The Workflows and Actions that have changed since the run started. Another attempt does not get these changes. */
   readonly changedTemplates?: readonly string[];
 }

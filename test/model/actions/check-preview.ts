@@ -76,7 +76,10 @@ function clusterOf(random: RandomStream, { finished, objects, retry = {} }: Atte
   const children = {
     WorkflowRun: [run, ...objects.calledRuns],
     ControllerRevision: [snapshot],
-    Run: objects.runUids.map((uid) => ({ metadata: { uid, labels: { [labels.workflowRunUID]: metadata.uid } } })),
+    Run: [
+      ...objects.runUids.map((uid) => ({ metadata: { uid, labels: { [labels.workflowRunUID]: metadata.uid } } })),
+      ...objects.workspaceRuns,
+    ],
     Batch: objects.batches,
     PersistentWorkspace: objects.jobWorkspaces,
   };

@@ -2,10 +2,12 @@
  * Turns a result of the reference interpreter into the Kubernetes objects of a finished run. Some of those objects are
  * missing, being deleted, expired or late, and the interpreter's result is updated to match.
  */
+
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
 import { jobWorkspaceName } from "#api/names.ts";
@@ -40,6 +42,7 @@ export interface JobObjects {
   readonly filesOf?: { attempt: number; collision: number };
   /** The archive from which the job would continue. */
   readonly savedFiles?: string;
+  readonly hasOpenSession?: boolean;
   /** Set if the job's Batch can run its failed items again. */
   readonly nextBatchAttempt?: number;
   readonly child?: WorkflowRun;
@@ -50,6 +53,7 @@ export interface StoredObjects {
   readonly calledRuns: WorkflowRun[];
   readonly batches: Batch[];
   readonly jobWorkspaces: PersistentWorkspace[];
+  readonly workspaceRuns: Run[];
   readonly runUids: string[];
   readonly ofJob: Map<JobResult, JobObjects>;
 }
@@ -60,6 +64,8 @@ interface StoreContext extends Omit<StoredObjects, "run"> {
   readonly artifactLoss: "none" | "expiry" | "earlierExpiry" | "deletedByUser" | "deletedRuns" | "archived";
   /** Whether to lose a workspace, a Batch or a child run. */
   loses(): boolean;
+  /** Returns the Run of a `krt workflow exec`, if a workspace has one. */
+  pickExec(): ExecCase | undefined;
 }
 
 /** The run that owns a job. */
@@ -79,8 +85,10 @@ export function storeRun(random: RandomStream, { program, stored, phase, shape }
   const lossRate = shape ? 0 : random.pick([0, 0.2, 0.6]);
   const weights = { none: 3, expiry: 3, earlierExpiry: 1, deletedByUser: 1, deletedRuns: 1, archived: 1 };
   const artifactLoss = shape?.losesArtifacts ? "deletedByUser" : random.weighted(weights);
-  const objects = { calledRuns: [], batches: [], jobWorkspaces: [], runUids: [], ofJob: new Map() };
-  const context = { ...objects, random, program, artifactLoss, loses: () => random.chance(lossRate) };
+  const objects = { calledRuns: [], batches: [], jobWorkspaces: [], workspaceRuns: [], runUids: [], ofJob: new Map() };
+  // Sessions are rare, so that most requests reach the rules for a Retry that is accepted.
+  const pickExec = () => (lossRate > 0 && random.chance(0.3) ? random.pick(execCases) : undefined);
+  const context = { ...objects, random, program, artifactLoss, pickExec, loses: () => random.chance(lossRate) };
 
   const { metadata, spec, status } = runObject(context, { stored, name: "ci" }, program.run, phase);
   const deletion = artifactLoss === "deletedByUser" && { [annotations.artifactsDeleted]: timestamp(end) };
@@ -268,11 +276,22 @@ const lostWorkspaces: readonly WorkspaceCase[] = [
   { object: { status: { phase: "Pending", save: { request: "save" } } } },
 ] as WorkspaceCase[];
 
+interface ExecCase extends Pick<Run["spec"], "mode">, Pick<Run, "status"> {
+  readonly isOpenSession: boolean;
+}
+
+const execCases: readonly ExecCase[] = [
+  { mode: { session: {} }, isOpenSession: true },
+  { mode: { session: {} }, status: { phase: "Ready" }, isOpenSession: true },
+  { mode: { session: {} }, status: { phase: "Timeout" }, isOpenSession: false },
+  { mode: { task: {} }, status: { phase: "Running" }, isOpenSession: false },
+];
+
 function storeWorkspace(
-  { random, loses, jobWorkspaces }: StoreContext,
+  { random, loses, pickExec, jobWorkspaces, workspaceRuns }: StoreContext,
   { owner: { name: workflowRun }, id: job, spec: { isolation }, result }: OwnedJob,
   { attempt = 1, opened }: JobStatus,
-): Pick<JobObjects, "filesOf" | "savedFiles"> & { workspace?: Partial<JobStatus> } {
+): Pick<JobObjects, "filesOf" | "savedFiles" | "hasOpenSession"> & { workspace?: Partial<JobStatus> } {
   if (result.workspace === undefined) return {};
   const isLost = loses();
   const usable = isolation === "Pod" ? usableWorkspaces.slice(0, 1) : usableWorkspaces;
@@ -291,11 +310,21 @@ function storeWorkspace(
     });
   }
 
+  const exec = object && pickExec();
+  if (exec) {
+    const { isOpenSession: _, status, ...mode } = exec;
+    workspaceRuns.push({
+      metadata: { name: `exec-${name}`, uid: `exec-${name}`, labels: { [labels.exec]: workflowRunUID } },
+      spec: { runtime: "bash", workspace: { name }, ...mode },
+      ...(status && { status }),
+    });
+  }
+
   const workspace = {
     ...(isInherited ? { opened: { ...opened, filesOf } } : filesOf.collision > 0 && { collision: filesOf.collision }),
     ...(recorded && { savedFiles: recorded }),
   };
-  return { workspace, filesOf, ...(savedFiles && { savedFiles }) };
+  return { workspace, filesOf, hasOpenSession: exec?.isOpenSession === true, ...(savedFiles && { savedFiles }) };
 }
 
 const childMetadata = (name: string, owner: string, job: string) => ({

@@ -1,5 +1,5 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { persistentWorkspaces, runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { createWorkflowActionController } from "#controllers/workflow-action/index.ts";
@@ -15,6 +15,7 @@ import {
   type RequestCase,
   requestCases,
   requestSeen,
+  shellIn,
   workflow,
 } from "../situations/action-requests.ts";
 import { arranged, type Fixture, type Scenario } from "./arranged.ts";
@@ -65,7 +66,13 @@ class WorkflowActionFixture implements Fixture {
   }
 
   /** Stores the run before the controllers start, so that their first pass sees this status. */
-  async hasRun({ status, isNested, lostWorkflow, workflow: definition = workflow }: RequestCase): Promise<void> {
+  async hasRun({
+    status,
+    isNested,
+    lostWorkflow,
+    hasShell,
+    workflow: definition = workflow,
+  }: RequestCase): Promise<void> {
     const { plane } = this;
     const metadata = { name: "ci", namespace };
     const spec = { workflowRef: { name: "ci" } };
@@ -78,6 +85,11 @@ class WorkflowActionFixture implements Fixture {
       { ...started, phase: "Running" },
       { ...started, ...status },
     );
+    if (hasShell) {
+      const { workspace, session } = shellIn(run);
+      await plane.create(persistentWorkspaces, workspace, workspace.status);
+      await plane.create(runs, session);
+    }
     if (lostWorkflow || isNested) return;
     const saved = await plane.create(workflows, { metadata, spec: definition });
     await plane.client.of(controllerRevisions).create(snapshotOf(run, saved, { workflows: [], actions: [] }));

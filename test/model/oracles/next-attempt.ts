@@ -76,8 +76,17 @@ export function judge(run: FinishedRun, objects: StoredObjects, { retry = {}, sk
   const attempt = nextAttempt(old, next, objects);
   const lostArtifacts = lostArtifactsOf(program, attempt, objects);
   const reasons = lacksRun(attempt) ? ["ArtifactMissing"] : lostArtifacts.length > 0 ? ["ArtifactExpired"] : [];
-  return { reasons, attempt, lostArtifacts };
+  return {
+    reasons: [...reasons, ...(continuesBesideSession(attempt) ? ["CannotContinueJob"] : [])],
+    attempt,
+    lostArtifacts,
+  };
 }
+
+const continuesBesideSession = ({ jobs }: NextAttempt): boolean =>
+  jobs.some(({ keptSteps, keptCall, objects }) =>
+    keptCall ? continuesBesideSession(keptCall) : keptSteps && objects?.hasOpenSession,
+  );
 
 /** The interpreter stops at the first rejection, so it does not know whether these reasons apply too. */
 function hiddenReasons(reason: string, run: FinishedRun, objects: StoredObjects, { retry }: Request): string[] {

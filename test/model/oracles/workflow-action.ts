@@ -15,7 +15,7 @@ function canContinue({ steps, call, ...job }: PartialJob, ignoreCleanup: boolean
   if ((job.cleanupJob || steps?.laterStep) && (!ignoreCleanup || steps?.isGithubJob)) return false;
   if (steps?.attemptUse.finishedStep && steps.attemptUse.isUsedLater) return false;
   if (call) return call.hasResults && !call.hasMoved && !call.passesRunAttempt;
-  return steps?.workspace?.phase === "Bound" && !(steps.hasServices || steps.conditionalStep);
+  return steps?.workspace?.phase === "Bound" && !(steps.hasServices || steps.conditionalStep || steps.openSession);
 }
 
 function mayOpen({ request, approvers, deadline }: ApprovalRequest, approval: Approval): boolean {

@@ -79,6 +79,7 @@ const partialJobs = [
   { steps: { ...steps, laterStep: "undo" } },
   { steps: { ...steps, conditionalStep: "publish" } },
   { steps: { ...steps, hasServices: true } },
+  { steps: { ...steps, openSession: "shell" } },
   { steps: stepFacts },
   { steps, undoneBy: "undo" },
   { steps, cleanupJob: "undo" },

@@ -2,11 +2,12 @@
 
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
-import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, StepStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import type { Skip } from "#machines/workflow-action/skip-rules.ts";
 import { timestamp } from "#util/time.ts";
+import { childWorkspace } from "#workflows/children/workspace.ts";
 import { artifact as storedArtifact } from "../samples/samples.ts";
 import {
   afterRepeat,
@@ -57,6 +58,8 @@ export interface RequestCase {
   readonly workflow?: WorkflowSpec;
   readonly isNested?: true;
   readonly lostWorkflow?: true;
+  /** The job `make` has the objects of {@link shellIn}. */
+  readonly hasShell?: true;
   /** The facts that must be reported after REQUEST_SEEN. */
   readonly reports: readonly WorkflowActionEvent[];
   /** Absent if the action succeeds. */
@@ -66,6 +69,19 @@ export interface RequestCase {
 export const ownerReferences = [
   { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun", name: "top", uid: "top", controller: true },
 ];
+
+/** Returns the workspace of the job `make`, and a session in it. */
+export function shellIn(owner: WorkflowRun) {
+  const child = childWorkspace({ owner, job: { id: "make", runsOn: "bash" }, jobAttempt: 1 });
+  const { name, namespace } = child.metadata;
+  const status = { phase: "Bound", runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/w" } as const;
+  const spec = { runtime: "bash", workspace: { name }, mode: { session: {} } };
+
+  return {
+    workspace: { ...child, metadata: { ...child.metadata, uid: "files" }, status },
+    session: { metadata: { name: "shell", ...(namespace && { namespace }), uid: "shell" }, spec },
+  };
+}
 
 export const requestSeen = ({ spec, status }: RequestCase): WorkflowActionEvent => ({
   ...request,
@@ -380,6 +396,15 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     },
   },
   "a Retry from the failed step without a workspace": fromFailedStep("its workspace no longer exists", {}),
+  "a Retry from the failed step while a shell is open": {
+    ...fromFailedStep(
+      "session shell is open in its workspace; exit that shell, or run: krt session close --now shell",
+      {
+        steps: { ...stepFacts, workspace: { mode: "RuntimePodLocal", phase: "Bound" }, openSession: "shell" },
+      },
+    ),
+    hasShell: true,
+  },
   "a Retry from the failed step with another input": {
     ...fromFailedStep("the Retry changes an input", { hasChangedInputs: true }, {}, newRegion),
     spec: { action: "Retry", retry: { fromFailedStep: true, inputs: { region: "south" } } },

@@ -20,7 +20,7 @@ import { checkWaitingRun } from "../actions/check-waiting-run.ts";
 import { checkFeatures, featureCases } from "../actions/job-features.ts";
 import { generateWaitingRun } from "../actions/waiting-runs.ts";
 import { archived, holder, pinnedRetry, target } from "../samples/workflow-action.ts";
-import { ownerReferences, type RequestCase, requestCases, requestSeen, workflow } from "./action-requests.ts";
+import { ownerReferences, type RequestCase, requestCases, requestSeen, shellIn, workflow } from "./action-requests.ts";
 import { observerSituations, testObservers } from "./situations.ts";
 
 const { now } = target;
@@ -35,10 +35,12 @@ function requestIn({
   spec,
   isNested,
   lostWorkflow,
+  hasShell,
   workflow: definition = workflow,
 }: RequestCase): ActionRequest {
   const compiled = compileWorkflow(definition);
   const plan = compiled.ok ? compiled.plan : expect.unreachable(JSON.stringify(compiled.errors));
+  const shell = hasShell && shellIn({ metadata, spec: {} });
   return requestOf(
     actionOf(spec),
     {
@@ -48,6 +50,7 @@ function requestIn({
         status,
       },
       ...(!lostWorkflow && { plan }),
+      ...(shell && { jobWorkspaces: [shell.workspace], workspaceRuns: [shell.session] }),
       now,
     },
     restoreWorkflowRun(status),
