@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { runtimes, workflowRuns } from "#api/resources.ts";
+import { labels } from "#api/labels.ts";
+import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
 import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { folderOf } from "../support/folders.ts";
@@ -96,6 +97,15 @@ test("pdb debugs a failed step in a real terminal, with the step's packages and 
   await terminal.answer(/\(Pdb\) $/, "continue\r");
   await terminal.answer(/ZeroDivisionError.*\(Pdb\) $/s, "p greeting.version, rows, os.isatty(0)\r");
   await terminal.answer(/\('1.0.0', 0, True\).*\(Pdb\) $/s, "os._exit(6)\r");
+
+  // A restarted agent must provide the packages again for the next command.
+  const [session] = (await cluster.client.of(runs).list({ namespace, labelSelector: labels.exec })).items.filter(
+    ({ status }) => status?.phase === "Ready",
+  );
+  cluster.cluster.node.crash({ name: session?.status?.assignedPod ?? "", namespace }, "runtimed");
+  const greet = async () => (await krt("session", "exec", session?.metadata.name ?? "", "--", "greet")).out;
+  await expect.poll(greet, { timeout: 60_000 }).toBe("greeting 1.0.0\n");
+
   await terminal.answer(/[$#] $/, "exit\r");
   expect(await terminal.exitCode).toBe(6);
 }, 120_000);
