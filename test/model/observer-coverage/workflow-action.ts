@@ -20,21 +20,10 @@ export const workflowAction: MeasuredLifecycle = {
   ],
   boundaries: {
     "api/kinds/": { reason: "Schemas are data that every component shares.", tests: ["api"] },
-    ...all(
-      [
-        "machines/job/",
-        "machines/job-matrix/",
-        "machines/job-workflow/",
-        "machines/step/",
-        "machines/step-gate/",
-        "machines/workflow-run/",
-        "machines/work/",
-      ],
-      {
-        reason: "An action sends events to these statecharts, which have separate oracles.",
-        tests: ["test/model/paths.test.ts", "test/model/situations"],
-      },
-    ),
+    ...all(["machines/job/", "machines/step/", "machines/step-gate/", "machines/workflow-run/", "machines/work/"], {
+      reason: "An action sends events to these statecharts, which have separate oracles.",
+      tests: ["test/model/paths.test.ts", "test/model/situations"],
+    }),
     ...all(["workflows/jobs/", "workflows/steps/", "workflows/step-runner/"], {
       reason: "These tables describe the kinds of jobs and steps, and mostly serve the compiler.",
       tests: ["workflows/compile", "test/workflows"],
