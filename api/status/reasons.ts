@@ -316,8 +316,8 @@ const workflow = {
     "Delete or rename the object that is mentioned in the status message.",
   ],
   ChildRefused: [
-    "The API server rejected an object that the workflow tried to create.",
-    "See the status message for the API server's response.",
+    "The workflow could not create an object, because the API server rejected it or its Runtime no longer supports it.",
+    "See the status message for the cause.",
   ],
   RunCompleted: ["All jobs completed successfully.", "No action is needed."],
   Failed: ["The object failed without a more specific reason.", "See the status message for the cause."],

@@ -5,9 +5,11 @@ import { createInformers } from "#controllers/informers.ts";
 import { createClient } from "#kube/client.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
-import { jobContextOf, planWith } from "#test/model/situations/job-objects.ts";
+import { invalid, jobContextOf, planWith } from "#test/model/situations/job-objects.ts";
 import { job, namespace } from "#test/support/action-fixture.ts";
+import { Caches } from "#test/support/caches.ts";
 import { apiErrors, failing, forAllWithFixture } from "#test/support/fixture-property.ts";
+import { forAllAsync, oneOf } from "#test/support/for-all.ts";
 import { createEffects } from "./effects.ts";
 
 test.each(["cancelRun", "deleteRun", "setTtl"] as const)(
@@ -39,3 +41,30 @@ test.each(["cancelRun", "deleteRun", "setTtl"] as const)(
       }
     }),
 );
+
+const lateChildren = fc.record({
+  type: oneOf("createRun", "createChild"),
+  problem: oneOf("invalid expression", "missing Runtime"),
+});
+
+test("a child that can no longer be built is rejected, unless it only waits for its Runtime", () =>
+  forAllAsync(lateChildren, 16, async ({ type, problem }) => {
+    const env = problem === "invalid expression" ? { A: invalid } : {};
+    const batch = { "runs-on": "bash", batch: { completions: 1, run: "true" } };
+    const plan = planWith({ ...(type === "createRun" ? job(["one"]) : batch), env });
+    const steps = [{ name: "one", phase: "Running", runName: "child" } as const];
+    const status = { phase: "Running", ...(type === "createRun" ? { steps } : { batchName: "child" }) } as const;
+    const observed = jobContextOf(status, { plan, observed: { runtimeOf: () => undefined } });
+    const { deps, informers } = new Caches();
+    const rejections: string[] = [];
+    const effects = createEffects(deps, informers, {
+      workspaceTtlSeconds: 1,
+      waitingActions: () => [],
+      freeze: () => expect.unreachable(),
+      onRejected: (_, name, message) => rejections.push(`${name}: ${message}`),
+      requeue: () => {},
+    });
+
+    await effects.perform({ type, job: "build", step: "one", runName: "child", name: "child" }, observed);
+    expect(rejections).toEqual(problem === "missing Runtime" ? [] : [expect.stringMatching(/^child: .*JSON/)]);
+  }));

@@ -39,7 +39,7 @@ export interface EffectsOptions {
   readonly workspaceTtlSeconds: number;
   /** Stores the snapshot of a run's templates. */
   readonly freeze: (run: WorkflowRun, name: string) => Promise<void>;
-  /** Called when the API server permanently rejects a child of the run. */
+  /** Called when the API server permanently rejects a child of the run, or the child can no longer be built. */
   readonly onRejected: (run: WorkflowRun, childName: string, message: string) => void;
   /** Returns the UIDs of the actions that are waiting for a reconcile of the run, according to the cache. */
   readonly waitingActions: (run: WorkflowRun) => readonly string[];
@@ -105,7 +105,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     const input = { owner: observed.run, job, jobAttempt: attempt, collision, opened, archive };
     const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
     // The Runtime has changed since the job was checked.
-    if (!planned.ok) return recordRejection(observed, workspace, planned.message);
+    if (!planned.ok) return recordRejection(observed, workspace.metadata.name, planned.message);
     if (archive !== undefined) {
       // Runs refer to a workspace by name, so a pending Run of an earlier attempt would start in the restored files.
       // The follow-up that cancels the Run is concurrent, and can fail.
@@ -130,7 +130,10 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     const context = contextOf(observed, effect.job);
     const step = context && findStep(context, effect.step, effect.parent);
     const built = step && buildRun(step);
-    if (built?.ok) await create(observed, built.run, runClient, informers.runs);
+    if (built === undefined) return;
+    if (built.ok) await create(observed, built.run, runClient, informers.runs);
+    // The Runtime or the job's artifacts have changed since the step was checked.
+    else if (built.reason !== "RuntimeNotFound") recordRejection(observed, effect.runName, built.message);
   }
 
   async function createChild(effect: EffectOf<"createChild">, observed: ObservedState): Promise<void> {
@@ -139,6 +142,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     if (context === undefined || kind === undefined) return;
     const built = kind.build(context, context.job.work, context.jobStatus);
     if (built.ok) await create(observed, built.child, client.of(kind.resource), kind.informer(informers));
+    else if (!built.waitsForRuntime) recordRejection(observed, effect.name, built.message);
   }
 
   async function deleteRun({ runName }: EffectOf<"deleteRun">, observed: ObservedState): Promise<void> {
@@ -190,17 +194,13 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
         recordEvent(recorder, workflowRuns, observed.run, { type: "Warning", reason: "ChildRefused", message });
       }
       if (!isRejection(error)) throw error;
-      recordRejection(observed, object, error.message);
+      recordRejection(observed, object.metadata.name, error.message);
     }
     return true;
   }
 
-  function recordRejection(
-    { run }: ObservedState,
-    child: { readonly metadata: { readonly name: string } },
-    message: string,
-  ): void {
-    options.onRejected(run, child.metadata.name, message);
+  function recordRejection({ run }: ObservedState, childName: string, message: string): void {
+    options.onRejected(run, childName, message);
     options.requeue(run);
   }
 
