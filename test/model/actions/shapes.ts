@@ -165,7 +165,13 @@ function changingMatrix(turn: number, random: RandomStream): Shape {
   const value = byTurn(turn, ["matrix.size", "strategy.job-index", "strategy.job-total"]);
   const script = { id: "one", run: `sim output saw ${embed(value)}\nsim fails-if ${embed("matrix.size == 2")}` };
   const jobs = { a: job([], [script], { strategy }), after: job(["a"], [succeeds]) };
-  const program = programOf({ jobs });
+  // The instances that fail-fast has cancelled run after a Skip, and need the undone job again.
+  const withCleanup = {
+    setup: job([], [succeeds]),
+    a: job(["setup"], [script], { strategy: { ...strategy, "fail-fast": true, "max-parallel": 1 } }),
+    thaw: job(["a"], [succeeds], { if: "always()", undoes: "setup" }),
+  };
+  const program = programOf({ jobs: turn === 0 ? withCleanup : jobs });
   const withList = (list: string): Attempt => ({ retry: { inputs: { list } } });
   return {
     program: turn === 3 ? { ...program, run: { ...program.run, inputs: { text: "red", list: "[]" } } } : program,
