@@ -15,14 +15,20 @@ export interface ReuseFacts {
   readonly now: number;
 }
 
+interface GuardArguments {
+  readonly context: { readonly status: WorkflowRunFields };
+  readonly event: { readonly type: string } & Pick<ReuseFacts, "plan">;
+}
+
 export const reuseGuards = {
   /** The earlier run is missing, was retried or has lost an artifact, or the plan contradicts the request. */
   reuseHasProblem: (_: unknown, { problem }: ReuseFacts) => problem !== undefined,
   /** The sources have been compared, and the plan is not stored yet. */
-  hasNewPlan: (_: unknown, { plan }: ReuseFacts) => plan !== undefined,
+  hasNewPlan: ({ context }: GuardArguments, { plan }: ReuseFacts) =>
+    plan !== undefined && context.status.reuse?.jobs === undefined,
   /** The plan is stored, but the other jobs are still waiting. */
-  planIsUnconfirmed: ({ context }: { readonly context: { readonly status: WorkflowRunFields } }) =>
-    context.status.reuse?.jobs !== undefined && context.status.reuse.confirmed !== true,
+  planIsUnconfirmed: ({ context, event }: GuardArguments) =>
+    event.plan === undefined && context.status.reuse?.jobs !== undefined && context.status.reuse.confirmed !== true,
 };
 
 function failReuse(fields: WorkflowRunFields, { problem: message = "", now }: ReuseFacts): WorkflowRunFields {

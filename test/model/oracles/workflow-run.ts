@@ -86,7 +86,7 @@ const whileInProgress: Readonly<Record<string, HandlesEvent>> = {
   TIME_OUT: true,
   REUSE_SEEN: (before, event) => {
     const { jobs, confirmed } = propertiesOf(before.reuse);
-    return Boolean(field(event, "problem") || field(event, "plan") || (jobs && !confirmed));
+    return Boolean(field(event, "problem") || (field(event, "plan") ? !jobs : jobs && !confirmed));
   },
   ...workspaceChanges,
 };
