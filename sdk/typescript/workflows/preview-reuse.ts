@@ -3,7 +3,7 @@
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { runs } from "#api/resources.ts";
+import { runs, runtimes } from "#api/resources.ts";
 import { gitSourceArtifact } from "#api/sources/git.ts";
 import { waitFor, withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -44,7 +44,7 @@ export async function previewReuse(
   return withTemporaryRuns(context, signal, async (execute) => {
     const current = await withFetchedSource(unfetched, execute);
     const [before, after] = [sourceOf(earlier), sourceOf(current)];
-    const runtime = comparingRuntime(current, earlier);
+    const runtime = comparingRuntime(current, earlier, await readyPodsIn(context));
     const canCompare = runtime !== undefined && before !== undefined && after !== undefined;
     const comparison = canCompare ? await execute(runtime, comparisonSpec(before.artifact, after.artifact)) : undefined;
 
@@ -55,6 +55,16 @@ export async function previewReuse(
     const attempt = earlierRun.status?.attempt ?? 1;
     return { name, uid, attempt, jobs: result.jobs, changedFiles: [...source.files] };
   });
+}
+
+/** A dry run needs no permission to list Runtimes. Without it, the comparison may wait for a new Pod. */
+async function readyPodsIn({ client, namespace }: ClientContext): Promise<(runtime: string) => number | undefined> {
+  const list = await client
+    .of(runtimes)
+    .list({ namespace })
+    .catch(() => undefined);
+  const counts = new Map(list?.items.map(({ metadata, status }) => [metadata.name, status?.readyReplicas ?? 0]));
+  return (runtime) => counts.get(runtime);
 }
 
 async function withFetchedSource(current: CompiledRun, execute: Execute): Promise<CompiledRun> {

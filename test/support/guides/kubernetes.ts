@@ -166,6 +166,7 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
     contains: "statecharts:view",
     reason: "test/integration/browser/statechart-explorer.test.ts runs the command",
   },
+  { page: "docs/development/statecharts.md", contains: "test:observers", reason: ".ci/run runs the command" },
   { page: "docs/development/statecharts.md", contains: "--decisions", reason: "mutation testing takes too long" },
   ...["archive.secretName", "restore-archive", "annotate lease"].map((contains) => ({
     page: "docs/operations/archive-setup.md",
