@@ -12,3 +12,10 @@ export function shownJobs(status: Status | undefined): Record<string, JobStatus>
   const isShown = ([id, { phase }]: [string, JobStatus]) => !isComparison(id, status) || phase !== "Succeeded";
   return Object.fromEntries(Object.entries(status?.jobs ?? {}).filter(isShown));
 }
+
+/** Returns the jobs that `progress` and `jobResults` count. The comparison of the sources is not the author's work. */
+export function countedJobs(status: Status | undefined): Record<string, JobStatus> {
+  const { jobs = {}, reuse } = status ?? {};
+  if (reuse === undefined) return jobs;
+  return Object.fromEntries(Object.entries(jobs).filter(([id]) => !isComparison(id, status)));
+}

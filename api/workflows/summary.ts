@@ -4,7 +4,7 @@
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "../kinds/workflow-run.ts";
 import { hasEnded } from "./phases.ts";
-import { isComparison } from "./shown-jobs.ts";
+import { countedJobs } from "./shown-jobs.ts";
 
 type Fields = Omit<WorkflowRunStatus, "phase">;
 
@@ -34,20 +34,9 @@ export function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string 
  * `jobResults`.
  */
 export function jobCountsOf(status: Fields = {}): string | undefined {
-  const { jobResults, jobs = {}, jobDetails, progress } = withoutComparison(status);
-  const counts = jobResults ?? (jobDetails === undefined ? jobResultsOf(jobs) : undefined) ?? progress;
+  const { jobResults, jobDetails, progress } = status;
+  const counts = jobResults ?? (jobDetails === undefined ? jobResultsOf(countedJobs(status)) : undefined) ?? progress;
   return counts?.replace(/^\d+\/\d+/, "$& jobs");
-}
-
-/** The stored counts include the job that compares the sources of two runs, which the author has not written. */
-function withoutComparison(status: Fields): Fields {
-  const { jobResults: _, jobs = {}, ...rest } = status;
-  const written = Object.entries(jobs).filter(([id]) => !isComparison(id, status));
-  if (written.length === Object.keys(jobs).length || status.jobDetails !== undefined) return status;
-
-  const leafJobs = written.filter(([, { instances }]) => instances === undefined);
-  const ended = leafJobs.filter(([, { phase }]) => hasEnded(phase));
-  return { ...rest, jobs: Object.fromEntries(written), progress: `${ended.length}/${leafJobs.length}` };
 }
 
 /**
@@ -57,7 +46,7 @@ export function jobCountsWithSkipsOf(status: Fields = {}): string | undefined {
   const counts = jobCountsOf(status);
   // A summarized status does not list all jobs.
   if (counts === undefined || status.jobDetails !== undefined) return counts;
-  const jobs = status.jobs ?? {};
+  const jobs = countedJobs(status);
   const skipped = Object.values(jobs).filter(wasSkipped).length;
   if (skipped === 0) return counts;
   // `progress` counts a skipped job as finished, but `jobResults` does not.

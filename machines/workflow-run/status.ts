@@ -14,6 +14,7 @@ import type { Condition } from "#api/meta.ts";
 import { type ConditionState, findCondition } from "#api/status/conditions.ts";
 import type { Reason } from "#api/status/reasons.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { countedJobs } from "#api/workflows/shown-jobs.ts";
 import { jobResultsOf, waitOf } from "#api/workflows/summary.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime, timestamp } from "#util/time.ts";
@@ -89,7 +90,7 @@ export function start(
     ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
     startTime: timestamp(now),
     jobs,
-    progress: progressOf(jobs),
+    progress: progressOf(countedJobs({ ...reused, jobs })),
   };
 }
 
@@ -113,12 +114,13 @@ export function setJobs(
 ): WorkflowRunFields {
   const { commit: _commit, gitSources: _sources, ...withoutGit } = old;
   const fields = git === undefined ? old : { ...withoutGit, ...git };
-  return summarized({ ...fields, jobs, progress: progressOf(jobs), ...(concurrency.length > 0 && { concurrency }) });
+  const progress = progressOf(countedJobs({ ...fields, jobs }));
+  return summarized({ ...fields, jobs, progress, ...(concurrency.length > 0 && { concurrency }) });
 }
 
 /** Updates the fields that summarize the jobs and the conditions for lists. */
 function summarized({ jobResults: _results, waiting: _waiting, ...fields }: WorkflowRunFields): WorkflowRunFields {
-  const jobResults = jobResultsOf(fields.jobs ?? {});
+  const jobResults = jobResultsOf(countedJobs(fields));
   const wait = waitOf(fields);
   return {
     ...fields,
@@ -262,7 +264,7 @@ export function retry(
     attempt: (fields.attempt ?? 1) + 1,
     startTime: timestamp(now),
     jobs,
-    progress: progressOf(jobs),
+    progress: progressOf(countedJobs({ ...fields, jobs })),
     ...(kept.length > 0 && { conditions: kept }),
     // The values that are still in the spec applied to the previous attempt.
     ...(suspend !== undefined && { observedSpecSuspend: suspend }),

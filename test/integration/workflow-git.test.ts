@@ -104,6 +104,7 @@ test("a run that reuses another commit finds the changed files, and keeps the jo
   const changedFiles = ["link", "mode", "new file", "removed", "report.sh"];
   expect((await cluster.workflowFinished("fixed")).status).toMatchObject({
     phase: "Succeeded",
+    progress: "3/3",
     reuse: { changedFiles, jobs: [{ id: "train", decision: "Keep", changes: changedFiles }, { decision: "Run" }] },
     jobs: { train: { origin: { name: "fix" }, artifacts: first.status?.jobs?.train?.artifacts } },
   });
