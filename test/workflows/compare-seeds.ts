@@ -67,7 +67,8 @@ async function differencesIfValid(scenario: Scenario): Promise<readonly Differen
     const timing = uniformTiming(new RandomStream(0, "timing"), simulatedLatencyMs);
     if (interpret(scenario, timing).outcomes.at(-1)?.phase === "Stuck") return [];
     const outcomes = await playSimulated(scenario);
-    return outcomes[0]?.reason === "InvalidWorkflow" ? [] : compare(scenario, outcomes, simulatedLatencyMs).differences;
+    if (outcomes.some(({ reason }) => reason === "InvalidWorkflow")) return [];
+    return compare(scenario, outcomes, simulatedLatencyMs).differences;
   } catch {
     return [];
   }

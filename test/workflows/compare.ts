@@ -3,7 +3,7 @@ import { type AttemptOutcome, type Facts, factsOf } from "./facts.ts";
 import { interpret } from "./interpreter/interpret.ts";
 import type { TimingOptions } from "./interpreter/timeline.ts";
 import { RecordedTiming } from "./recorded-timing.ts";
-import type { Scenario } from "./scenario.ts";
+import { runsOf, type Scenario } from "./scenario.ts";
 
 export interface Difference {
   readonly fact: string;
@@ -43,7 +43,7 @@ interface SearchOptions extends TimingOptions {
 export function compare(scenario: Scenario, outcomes: readonly AttemptOutcome[], latencyMs: number): Comparison {
   const actual = factsOf(outcomes);
   const closest = search(scenario, actual, { latencyMs, maxTimings: 4000 });
-  const hasActions = scenario.attempts.some(({ actions = [] }) => actions.length > 0);
+  const hasActions = runsOf(scenario).some(({ attempts }) => attempts.some(({ actions }) => actions?.length));
   if (closest.differences.length === 0 || !hasActions) return closest;
   const atJobEnd = search(scenario, actual, { latencyMs, maxTimings: 400, actsAtJobEnd: true });
   return atJobEnd.differences.length < closest.differences.length ? atJobEnd : closest;

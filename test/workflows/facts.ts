@@ -7,18 +7,28 @@ type Outputs = Readonly<Record<string, string>> | undefined;
 export interface JobOutcome {
   readonly phase: string;
   readonly outputs?: Outputs;
+  /** The number of the run from which the result was adopted. */
+  readonly origin?: number | undefined;
   readonly steps?: readonly { readonly name: string; readonly phase: string }[];
 }
 
 export interface AttemptOutcome {
-  /** The run's final phase, `Stuck` if it never ends, or `RetryRejected`. */
+  /** The number of the run in its scenario, if it is a continuation. */
+  readonly run?: number;
+  /** The run's final phase, `Stuck` if it never ends, `RetryRejected`, or `Rejected` for an impossible request. */
   readonly phase: string;
   readonly reason?: string | undefined;
   readonly outputs?: Outputs;
   readonly jobs?: Readonly<Record<string, JobOutcome>>;
+  /** What the plan of a run with `spec.reuse` does with each job, such as `Keep with a warning`. */
+  readonly plan?: Readonly<Record<string, string>> | undefined;
   /** One entry for each start of a script or a Batch, also in Actions and called Workflows. */
   readonly executions?: readonly string[];
 }
+
+/** Users send nothing more after such an outcome. */
+export const endsScenario = (outcome: AttemptOutcome | undefined): boolean =>
+  outcome?.phase === "Stuck" || outcome?.phase === "Rejected";
 
 /** Independent statements, such as `attempt 1: job a` and `Succeeded`. */
 export type Facts = ReadonlyMap<string, string>;
@@ -40,8 +50,10 @@ const shutdownReasons = ["Stopped", "Terminated", "TimedOut"];
 
 export function factsOf(outcomes: readonly AttemptOutcome[]): Facts {
   const facts = new Map<string, string>();
-  for (const [index, { phase, reason = "", outputs, jobs = {}, executions = [] }] of outcomes.entries()) {
-    const add = (subject: string, value: string) => facts.set(`attempt ${index + 1}: ${subject}`, value);
+  for (const [index, { run, phase, reason = "", outputs, jobs = {}, plan = {}, executions = [] }] of outcomes.entries()) {
+    const attempt = `attempt ${index + 1 - outcomes.findIndex((first) => first.run === run)}`;
+    const prefix = run === undefined ? attempt : `run ${run}, ${attempt}`;
+    const add = (subject: string, value: string) => facts.set(`${prefix}: ${subject}`, value);
     const addOutputs = (owner: string, values: Outputs = {}) => {
       // The name of a Batch is not predictable.
       for (const [key, value] of Object.entries(values))
@@ -49,8 +61,9 @@ export function factsOf(outcomes: readonly AttemptOutcome[]): Facts {
     };
     add("run", shutdownReasons.includes(reason) ? `${phase} (${reason})` : phase);
     addOutputs("the run", outputs);
+    for (const [id, decision] of Object.entries(plan)) add(`plan for ${id}`, decision);
     for (const [id, job] of Object.entries(jobs)) {
-      add(`job ${id}`, job.phase);
+      add(`job ${id}`, job.origin === undefined ? job.phase : `${job.phase} in run ${job.origin}`);
       addOutputs(id, job.outputs);
       for (const step of job.steps ?? []) if (step.phase !== "Skipped") add(`step ${id}/${step.name}`, step.phase);
     }

@@ -5,11 +5,11 @@ import { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { propertiesOf } from "#util/json.ts";
 import { generateScenario } from "./generator/scenario.ts";
-import { actionsOf } from "./scenario.ts";
+import { actionsOf, runsOf } from "./scenario.ts";
 
 /** Each entry includes the keys below it. */
 const notGenerated: Readonly<Record<string, readonly string[]>> = {
-  "only selects where the definitions come from": ["WorkflowRun.trial"],
+  "only selects where the definitions come from": ["WorkflowRun.trial.workflows", "WorkflowRun.trial.actions"],
   "only affects what is displayed": [
     "Workflow.name",
     "Workflow.run-name",
@@ -45,6 +45,7 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
   "only matters for deletions, which test/simulation generates": [
     "Workflow.ttlSecondsAfterFinished",
     "WorkflowRun.ttlSecondsAfterFinished",
+    "WorkflowRun.reuse.uid",
     "WorkflowAction.workflowRef.uid",
   ],
 };
@@ -81,11 +82,12 @@ function* keysOf(schema: Schema, path: string, values: readonly unknown[]): Gene
 }
 
 test("every key of the schemas is either generated or listed as not generated", () => {
+  const options = { name: "flow", runtimes: ["bash"], approvers: true, sources: true, git: true, continuations: true };
   const scenarios = Array.from({ length: 300 }, (_, seed) =>
-    generateScenario(seed, { name: "flow", runtimes: ["bash"], approvers: true, sources: true, git: true }),
-  );
-  const programs = scenarios.map(({ program }) => program);
-  const requests = scenarios
+    generateScenario(seed, options));
+  const runs = scenarios.flatMap((scenario) => runsOf(scenario));
+  const programs = runs.map(({ program }) => program);
+  const requests = runs
     .flatMap(({ attempts }) => attempts)
     .flatMap((attempt) => {
       const actions = actionsOf(attempt, "flow");

@@ -1,12 +1,17 @@
 /** Plays a scenario on a simulated or a real cluster. */
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { Action, Workflow } from "#api/kinds/workflow.ts";
+import type { New } from "#api/meta.ts";
+import type { WorkflowRun, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { actions, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import type { Client } from "#kube/resource.ts";
-import type { AttemptOutcome } from "./facts.ts";
-import { type Attempt, actionsOf, answerAfterMs, type Scenario } from "./scenario.ts";
+import type { Client, ResourceType } from "#kube/resource.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
+import { StatusError } from "#kube/transport.ts";
+import { type AttemptOutcome, endsScenario } from "./facts.ts";
+import type { Program } from "./generator/program.ts";
+import { type Attempt, actionsOf, answerAfterMs, runName, runNumber, runsOf, type Scenario } from "./scenario.ts";
 
 export interface TestCluster {
   readonly client: Client;
@@ -18,35 +23,85 @@ export interface TestCluster {
   now(): number;
   /** Lets a short time pass. */
   tick(): Promise<void>;
-  /** Returns the scenario's run, and the runs that it has called. */
+  /** Returns the scenario's runs, and the runs that they have called. */
   workflowRuns(): readonly WorkflowRun[];
   /** Deletes the shared Pods gracefully. */
   replacePods?(): Promise<void>;
+  /** Returns the program with artifacts instead of source folders. */
+  uploadSources?(program: Program): Promise<Program>;
   /** Returns the executions since the previous call. */
   takeExecutions(): Promise<string[]>;
 }
 
-export async function play(
+export async function play(cluster: TestCluster, name: string, scenario: Scenario): Promise<AttemptOutcome[]> {
+  const outcomes: AttemptOutcome[] = [];
+  for (const { program, attempts, number } of runsOf(scenario, name)) {
+    const uploaded = (await cluster.uploadSources?.(program)) ?? program;
+    await deploy(cluster, actions, uploaded.actions);
+    await deploy(cluster, workflows, uploaded.workflows);
+
+    const played = await playRun(cluster, runName(name, number), program.run, attempts);
+    outcomes.push(...played.map((outcome) => (number === 1 ? outcome : { ...outcome, run: number })));
+    if (endsScenario(outcomes.at(-1))) break;
+  }
+  return outcomes;
+}
+
+/** Creates the objects that are missing, and updates the others. */
+async function deploy<T extends Action | Workflow>(
+  { client, namespace }: TestCluster,
+  kind: ResourceType<T>,
+  specs: Readonly<Record<string, T["spec"]>>,
+): Promise<void> {
+  for (const [name, spec] of Object.entries(specs)) {
+    const stored = await ignoreNotFound(client.of(kind).get({ name, namespace }));
+    if (stored === undefined) await client.of(kind).create({ metadata: { name, namespace }, spec } as New<T>);
+    else await client.of(kind).update({ ...stored, spec });
+  }
+}
+
+async function playRun(
   cluster: TestCluster,
   name: string,
-  { program, attempts }: Scenario,
+  spec: WorkflowRunSpec,
+  attempts: readonly Attempt[],
 ): Promise<AttemptOutcome[]> {
   const { client, namespace } = cluster;
-  for (const [name, spec] of Object.entries(program.actions))
-    await client.of(actions).create({ metadata: { name, namespace }, spec });
-  for (const [name, spec] of Object.entries(program.workflows))
-    await client.of(workflows).create({ metadata: { name, namespace }, spec });
   const metadata = { name, namespace, annotations: cluster.recordsUsers ? {} : { [annotations.submitter]: "bob" } };
-  await client.of(workflowRuns).create({ metadata, spec: program.run });
+  try {
+    await client.of(workflowRuns).create({ metadata, spec });
+  } catch (error) {
+    if (error instanceof StatusError && requestFields.test(error.message)) return [{ phase: "Rejected" }];
+    throw error;
+  }
+
   const outcomes: AttemptOutcome[] = [];
   let number = 0;
   for (const attempt of attempts) {
     const isStarted = number === 0 || (await retry(cluster, name, attempt));
     const outcome = isStarted ? await playAttempt(cluster, name, ++number, attempt) : { phase: "RetryRejected" };
     outcomes.push(outcome);
-    if (outcome.phase === "Stuck") break;
+    if (endsScenario(outcome)) break;
   }
   return outcomes;
+}
+
+/** Admission rejects an impossible request with one of these fields. Without admission, the run fails. */
+const requestFields = /spec\.(reuse|onlyJobs)/;
+
+function outcomeOf(status: WorkflowRunStatus, executions: readonly string[]): AttemptOutcome {
+  const { reason, message = "", reuse } = status;
+  if (reason === "CannotReuse" || (reason === "InvalidWorkflow" && requestFields.test(message)))
+    return { ...{ message }, phase: "Rejected", executions };
+
+  // The plan shows what the comparison of the sources has found.
+  const { "compare-source": _comparison, ...own } = status.jobs ?? {};
+  const jobs = Object.entries(own).map(([id, { origin, ...job }]) => [
+    id,
+    { ...job, origin: origin && runNumber(origin.name) },
+  ]);
+  const plan = reuse?.jobs?.map(({ id, decision, changes }) => [id, changes ? `${decision} with a warning` : decision]);
+  return { ...status, jobs: Object.fromEntries(jobs), plan: plan && Object.fromEntries(plan), executions };
 }
 
 function act({ client, namespace, recordsUsers }: TestCluster, { requester, ...request }: WorkflowActionSpec) {
@@ -81,7 +136,7 @@ async function playAttempt(
     const family = cluster.workflowRuns();
     const status = family.find(({ metadata }) => metadata.name === name)?.status;
     if (status && hasEnded(status.phase) && (status.attempt ?? 1) === number)
-      return { ...status, executions: await cluster.takeExecutions() };
+      return outcomeOf(status, await cluster.takeExecutions());
     // The interpreter assumes a run that has started. A run that is stopped earlier has no jobs to compare.
     const due = status?.jobs && pending[0] && cluster.now() - start >= pending[0].atMs && pending.shift();
     if (due) await act(cluster, actionsOf(attempt, name).timed(due));

@@ -1,4 +1,7 @@
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import type { ReuseSpec } from "#api/kinds/workflow-reuse.ts";
+import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { applyEdits, type Edit } from "./edits.ts";
 import type { Program } from "./generator/program.ts";
 import type { RetrySpec, SkipSpec } from "./generator/retry.ts";
 import { plainGateSuffix } from "./generator/steps.ts";
@@ -8,6 +11,46 @@ export interface Scenario {
   readonly program: Program;
   /** The first attempt of the run, and one more for each Retry. */
   readonly attempts: readonly Attempt[];
+  /** The runs that start afterwards, one after another. */
+  readonly continuations?: readonly Continuation[];
+}
+
+/** A run of an edited program. */
+export interface Continuation extends Pick<WorkflowRunSpec, "onlyJobs" | "trial"> {
+  readonly edits: readonly Edit[];
+  /** Set if the run reuses the previous run. */
+  readonly reuse?: Pick<ReuseSpec, "rerun" | "keep">;
+  readonly attempts: readonly Attempt[];
+}
+
+export interface ScenarioRun extends Pick<Scenario, "program" | "attempts"> {
+  /** The first run has the number 1. */
+  readonly number: number;
+}
+
+export const runName = (firstName: string, number: number): string =>
+  number === 1 ? firstName : `${firstName}-run${number}`;
+
+export const runNumber = (name: string): number => Number(/-run(\d+)$/.exec(name)?.[1] ?? 1);
+
+/** Returns the program that the next run edits. It has all inputs that were set so far, also in Retries. */
+export function inheritedProgram({ program, attempts }: ScenarioRun): Program {
+  const { reuse: _reuse, onlyJobs: _onlyJobs, trial: _trial, ...run } = program.run;
+  const inputs = Object.assign({}, run.inputs, ...attempts.map(({ retry }) => retry?.inputs));
+  return { ...program, run: { ...run, ...(run.inputs && { inputs }) } };
+}
+
+/** @param firstName the name of the first run */
+export function runsOf({ continuations = [], ...first }: Scenario, firstName = "flow"): ScenarioRun[] {
+  let last: ScenarioRun = { ...first, number: 1 };
+  const runs = [last];
+  for (const { edits, reuse, attempts, ...request } of continuations) {
+    const program = applyEdits(inheritedProgram(last), edits);
+    Object.assign(program.run, request, reuse && { reuse: { ...reuse, name: runName(firstName, last.number) } });
+    last = { program, attempts, number: last.number + 1 };
+    runs.push(last);
+  }
+  return runs;
 }
 
 export interface Attempt {

@@ -12,7 +12,7 @@ import { type AttemptOutcome, sourceFile } from "./facts.ts";
 import type { ProgramOptions } from "./generator/program.ts";
 import { play, type TestCluster } from "./play.ts";
 import type { Scenario } from "./scenario.ts";
-import { uploadSources } from "./sources.ts";
+import { sourceUploader } from "./sources.ts";
 
 export const simulatedOptions: ProgramOptions = {
   name: "flow",
@@ -23,6 +23,7 @@ export const simulatedOptions: ProgramOptions = {
   git: true,
   caches: true,
   replacesPods: true,
+  continuations: true,
 };
 
 /** The typical time in which one simulated component reacts to another. */
@@ -79,10 +80,10 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
       for (const pod of simulation.pods()) if (!isIsolated(pod)) await cluster.user.of(pods).delete(pod.metadata);
     },
     takeExecutions: async () => log.take(),
+    uploadSources: sourceUploader(simulation.node.storeOf("cluster", "artifacts")),
   };
-  const uploaded = await uploadSources(scenario, simulation.node.storeOf("cluster", "artifacts"));
   try {
-    return await play(testCluster, simulatedOptions.name, uploaded);
+    return await play(testCluster, simulatedOptions.name, scenario);
   } catch (error) {
     const [violation] = cluster.violations;
     if (violation === undefined) throw error;

@@ -1,9 +1,10 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { tarGz } from "#runtime/artifacts/testing/archives.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
 import { sha256 } from "#util/hash.ts";
-import { sourceFile } from "./facts.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Program } from "./generator/program.ts";
+import { filesOf } from "./source-files.ts";
 
 const dependencyFiles = [
   { path: "package.json", content: '{"dependencies": {"greeting": "1"}}' },
@@ -14,16 +15,28 @@ const dependencyFiles = [
   },
 ];
 
-/** Replaces each generated `source.path` with an artifact, as krt does with a real folder. */
-export async function uploadSources(original: Scenario, store: ArtifactStore): Promise<Scenario> {
-  const scenario = structuredClone(original);
-  for (const workflow of Object.values(scenario.program.workflows)) {
-    const { path, ...settings } = workflow.source ?? {};
-    if (path === undefined) continue;
-    const archive = tarGz({ path: sourceFile, content: path }, ...dependencyFiles);
+/** Returns a function that replaces each generated `source.path` with an artifact, as krt does with a real folder. */
+export function sourceUploader(store: ArtifactStore): (program: Program) => Promise<Program> {
+  const uploaded = new Map<string, ArtifactRef>();
+
+  async function upload(path: string): Promise<ArtifactRef> {
+    const files = Object.entries(filesOf(path)).map(([path, content]) => ({ path, content }));
+    const archive = tarGz(...files, ...dependencyFiles);
     const target = { runUid: `source_${sha256(path).slice(0, 48)}`, name: "content" };
     const stored = await store.put(target, only(archive), { maxBytes: archive.length });
-    workflow.source = { ...settings, artifact: { name: "source", type: "Directory", driver: store.driver, ...stored } };
+    return { name: "source", type: "Directory", driver: store.driver, ...stored };
   }
-  return scenario;
+
+  return async (original) => {
+    const program = structuredClone(original);
+    for (const workflow of Object.values(program.workflows)) {
+      const { path, ...settings } = workflow.source ?? {};
+      if (path === undefined) continue;
+
+      const artifact = uploaded.get(path) ?? (await upload(path));
+      uploaded.set(path, artifact);
+      workflow.source = { ...settings, artifact };
+    }
+    return program;
+  };
 }

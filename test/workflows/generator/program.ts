@@ -31,8 +31,14 @@ export interface ProgramOptions {
   readonly git?: boolean;
   /** Lets jobs use built-in actions with caches, for tests that only simulate the step runner. */
   readonly caches?: boolean;
+  /** Lets users edit the program after its run, and start runs that reuse the results. */
+  readonly continuations?: boolean;
   readonly without?: readonly Feature[];
 }
+
+/** Returns the top-level Workflow, or the inline jobs. */
+export const workflowOf = ({ run, workflows }: Program): WorkflowSpec =>
+  workflows[run.workflowRef?.name ?? ""] ?? { jobs: run.jobs ?? {} };
 
 /** Generates a valid program from the keys that affect control flow or data. */
 export function generateProgram(random: RandomStream, options: ProgramOptions): Program {

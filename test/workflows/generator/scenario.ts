@@ -1,8 +1,11 @@
 import { RandomStream } from "#test/simulation/random-stream.ts";
-import { interpret } from "../interpreter/interpret.ts";
+import { type AttemptOutcome, endsScenario } from "../facts.ts";
+import { required } from "../interpreter/state.ts";
+import { generateContinuation } from "./continuation.ts";
+import { interpret, type Prediction } from "../interpreter/interpret.ts";
 import { outputNames } from "../interpreter/skip.ts";
 import { uniformTiming } from "../interpreter/timeline.ts";
-import type { Attempt, Scenario, TimedAction } from "../scenario.ts";
+import { type Attempt, runsOf, type Scenario, type TimedAction } from "../scenario.ts";
 import { addCaches } from "./caches.ts";
 import { addGitSources } from "./git.ts";
 import { generateWithCleanup } from "./pipeline.ts";
@@ -22,22 +25,73 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
   if (options.sources) addSources(new RandomStream(seed, "source"), program);
   if (options.git) addGitSources(new RandomStream(seed, "git"), program, options.runtimes);
   if (options.caches) addCaches(new RandomStream(seed, "caches"), program);
-  const reviewRandom = new RandomStream(seed, "review");
+
+  let scenario = addAttempts({ seed, options, random, suffix: "" }, program, (attempts) => ({ program, attempts }));
+  const editRandom = new RandomStream(seed, "edits");
+  for (const probability of options.continuations ? [0.55, 0.4, 0.3] : []) {
+    const { outcomes } = predict(seed, scenario);
+    if (outcomes.some(endsScenario) || !editRandom.chance(probability)) break;
+    scenario = addContinuation({ seed, options, random: editRandom }, scenario, outcomes);
+  }
+  return scenario;
+}
+
+interface Generation {
+  readonly seed: number;
+  readonly options: ProgramOptions;
+  readonly random: RandomStream;
+  /** Gives each run of a scenario separate random streams. */
+  readonly suffix: string;
+}
+
+const predict = (seed: number, scenario: Scenario): Prediction =>
+  interpret(scenario, uniformTiming(new RandomStream(seed, "aim"), 0));
+
+function addContinuation(
+  generation: Omit<Generation, "suffix">,
+  scenario: Scenario,
+  outcomes: readonly AttemptOutcome[],
+): Scenario {
+  const { random, options } = generation;
+  const lastRun = (of: Scenario) => required(runsOf(of).at(-1));
+  const earlier = { ...lastRun(scenario), outcome: outcomes.findLast(({ jobs }) => jobs) };
+  const continuation = generateContinuation(random, earlier, random.pick(options.runtimes));
+
+  const withAttempts = (attempts: readonly Attempt[]): Scenario => ({
+    ...scenario,
+    continuations: [...(scenario.continuations ?? []), { ...continuation, attempts }],
+  });
+  const { program, number } = lastRun(withAttempts([]));
+  return addAttempts({ ...generation, suffix: ` ${number}` }, program, withAttempts);
+}
+
+/** Generates what users do with one run of a program. */
+function addAttempts(
+  { seed, options, random, suffix }: Generation,
+  program: Program,
+  withAttempts: (attempts: readonly Attempt[]) => Scenario,
+): Scenario {
+  const reviewRandom = new RandomStream(seed, `review${suffix}`);
   const attempts: Attempt[] = [];
-  const predict = (...more: Attempt[]) =>
-    interpret({ program, attempts: [...attempts, ...more] }, uniformTiming(new RandomStream(seed, "aim"), 0));
-  let start: Attempt = program.run.suspend ? { actions: [{ atMs: 1000, action: "Resume" }] } : {};
+  const predictWith = (...more: Attempt[]) => predict(seed, withAttempts([...attempts, ...more]));
+  let start = firstAttempt(random, program);
   for (;;) {
     const answer = () => random.weighted({ yes: 4, no: 1, reject: 2 });
     const attempt = { ...start, answers: { gate1: answer(), gate2: answer(), gate3: answer() } };
-    const generated = generateActions(random, predict(attempt).durationMs);
+    const generated = generateActions(random, predictWith(attempt).durationMs);
     const actions = [...(start.actions ?? []), ...generated.map((action) => withReview(reviewRandom, action))];
     // A Resume is rejected while a gate without a default waits, so it is repeated when all gates have been answered.
     if (actions.some(({ action }) => action === "Suspend")) actions.push({ atMs: 40_700, action: "Resume" });
     attempts.push({ ...attempt, actions: actions.sort((a, b) => a.atMs - b.atMs) });
-    const { phase, jobs = {} } = predict().outcomes.findLast((outcome) => outcome.jobs) ?? {};
-    if (attempts.length === 3 || !random.chance((phase === "Failed" ? 0.7 : 0.4) / attempts.length))
-      return { program, attempts: options.replacesPods ? withPodReplacements(seed, attempts) : attempts };
+
+    const { outcomes } = predictWith();
+    if (outcomes.at(-1)?.phase === "Rejected") return withAttempts(attempts);
+    const { phase, jobs = {} } = outcomes.findLast((outcome) => outcome.jobs) ?? {};
+    if (attempts.length === 3 || !random.chance((phase === "Failed" ? 0.7 : 0.4) / attempts.length)) {
+      const podRandom = new RandomStream(seed, `pods${suffix}`);
+      return withAttempts(options.replacesPods ? withPodReplacements(podRandom, attempts) : attempts);
+    }
+
     const all = Object.keys(jobs).sort();
     const failed = all.filter((id) => jobs[id]?.phase === "Failed");
     start =
@@ -47,14 +101,20 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
   }
 }
 
+/** Some runs with `spec.reuse` are stopped at once, which can be before they have a plan. */
+function firstAttempt(random: RandomStream, { run }: Program): Attempt {
+  if (run.reuse && random.chance(run.suspend ? 0.6 : 0.05))
+    return { actions: [{ atMs: run.suspend ? 700 : 0, action: "Stop" }] };
+  return run.suspend ? { actions: [{ atMs: 1000, action: "Resume" }] } : {};
+}
+
 function skipOf(random: RandomStream, { run, workflows }: Program, id: string): Attempt {
   const job = (run.jobs ?? workflows[run.workflowRef?.name ?? ""]?.jobs)?.[id.replace(/\..*/, "")] ?? {};
   return { skip: generateSkip(random, id, outputNames(job, workflows[job.uses ?? ""])) };
 }
 
 /** The workspace of a finished job is not saved, so Pods stay if a later Retry continues from a failed step. */
-function withPodReplacements(seed: number, attempts: readonly Attempt[]): Attempt[] {
-  const random = new RandomStream(seed, "pods");
+function withPodReplacements(random: RandomStream, attempts: readonly Attempt[]): Attempt[] {
   const first = attempts.findLastIndex(({ retry }) => retry?.fromFailedStep);
   return attempts.map((attempt, index) =>
     index >= first && random.chance(0.3) ? { ...attempt, replacePodsAtMs: random.int(100, 5000) } : attempt,

@@ -21,7 +21,7 @@ export function* fetchSource(run: RunState): Task {
 
 function* runFetchJob(run: RunState, ref: string): Task<JobResult> {
   const { time, isStopping, commits } = run;
-  const commit = simulatedCommit(ref, run.rootAttempt);
+  const commit = simulatedCommit(ref, run.highestAttempt);
   for (const backoffMs of [0, 1000, 2000]) {
     yield anyOf(isStopping, time.after(backoffMs));
     yield canStartWork(run);

@@ -2,8 +2,10 @@
  * A reference interpreter for workflows. It is written from the manual, and must not import the controller's decisions.
  */
 
-import type { AttemptOutcome, JobOutcome } from "../facts.ts";
-import type { Attempt, Scenario } from "../scenario.ts";
+import { type AttemptOutcome, endsScenario, type JobOutcome } from "../facts.ts";
+import { workflowOf } from "../generator/program.ts";
+import { type Attempt, runsOf, type Scenario, type ScenarioRun } from "../scenario.ts";
+import { brokenRule, type EarlierRun, followPlan, leaveOutUnselected } from "./reuse.ts";
 import { withPostSteps } from "./caches.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";
 import { hasCleanupJobsLeft, runWorkflow } from "./jobs.ts";
@@ -32,19 +34,55 @@ export interface Prediction {
 }
 
 /**
- * Returns one result that the manual allows. The paths that `timing` receives begin with the index of the attempt.
+ * Returns one result that the manual allows. The paths that `timing` receives begin with the index of the attempt among
+ * the attempts of all runs.
  */
 export function interpret(scenario: Scenario, timing: Timing, options?: TimingOptions): Prediction {
-  const { attempts } = scenario;
-  const program = withPostSteps(scenario.program);
-  const { jobs, workflowRef, inputs = {} } = program.run;
-  const workflow = jobs ? { jobs } : required(program.workflows[required(workflowRef).name]);
-  let stored = newRunState(workflow, resolveInputs(declarationsOf(workflow), inputs), program.run.scheduledTime);
-  const applied = new Set<string>();
-  const outcomes: AttemptOutcome[] = [];
+  const prediction: Progress = { outcomes: [], durationMs: 0, applied: new Set(), highestAttempt: 1 };
+  const newTimeline = () => {
+    const index = prediction.outcomes.length;
+    return new Timeline((path) => timing(`${index}/${path}`), options);
+  };
+
+  let previous: EarlierRun | undefined;
+  for (const run of runsOf(scenario)) {
+    previous = interpretRun(run, run.program.run.reuse && previous, prediction, newTimeline);
+    if (endsScenario(prediction.outcomes.at(-1))) break;
+  }
+  return { ...prediction, stored: required(previous).run };
+}
+
+interface Progress {
+  readonly outcomes: AttemptOutcome[];
+  readonly applied: Set<string>;
+  durationMs: number;
+  highestAttempt: number;
+}
+
+/** Adds the attempts of one run to the prediction, and returns the state in which the run ends. */
+function interpretRun(
+  { attempts, number, ...written }: ScenarioRun,
+  earlier: EarlierRun | undefined,
+  prediction: Progress,
+  newTimeline: () => Timeline,
+): EarlierRun {
+  const { outcomes, applied } = prediction;
+  const add = (outcome: AttemptOutcome) => outcomes.push(number === 1 ? outcome : { ...outcome, run: number });
+  if (number > 1) applied.add(`scenario: has a run ${number}`);
+
+  const program = withPostSteps(written.program);
+  const workflow = workflowOf(program);
+  const inputs = resolveInputs(declarationsOf(workflow), program.run.inputs ?? {});
+  let stored = newRunState(workflow, inputs, program.run.scheduledTime);
+  stored.hasChangedInputs = earlier?.run.hasChangedInputs ?? false;
+
+  const rule = brokenRule({ program, run: stored }, earlier);
+  if (rule !== undefined) add(rejection(rule, applied));
+
   const commits = new Map<string, string>();
-  let durationMs = 0;
   for (const [index, attempt] of attempts.entries()) {
+    if (endsScenario(outcomes.at(-1))) break;
+
     const { retry = {}, skip } = attempt;
     const canRetry = retry.restartSuccessful || outcomes.findLast((outcome) => outcome.jobs)?.phase === "Failed";
     const next =
@@ -52,34 +90,44 @@ export function interpret(scenario: Scenario, timing: Timing, options?: TimingOp
         ? stored
         : canRetry && (skip ? applySkip(program, stored, skip, applied) : applyRetry(program, stored, retry, applied));
     if (!next) {
-      outcomes.push({ phase: "RetryRejected" });
+      add({ phase: "RetryRejected" });
       continue;
     }
+    if (earlier && index > 0) applied.add(`reuse: a Retry ${next.plan.decisions ? "after" : "before"} the plan`);
+
+    if (index > 0) next.plan.leavesComparison = ![undefined, "type=Job"].includes(retry.nodeFieldSelector);
+
     stored = next;
-    const time = new Timeline((path) => timing(`${index}/${path}`), options);
-    const outcome = runAttempt(
-      {
-        program,
-        time,
-        applied,
-        commits,
-        rootAttempt: stored.attempt,
-        arePodsReplaced: time.after(attempt.replacePodsAtMs),
-        answers: attempt.answers,
-        groups: new Map(),
-        executions: [],
-      },
-      stored,
-      attempt,
-    );
-    outcomes.push(outcome);
-    durationMs = time.now;
-    if (outcome.phase === "Stuck") break;
+    prediction.highestAttempt = Math.max(prediction.highestAttempt, stored.attempt);
+    const time = newTimeline();
+    const environment: Environment = {
+      program,
+      time,
+      applied,
+      commits,
+      highestAttempt: prediction.highestAttempt,
+      arePodsReplaced: time.after(attempt.replacePodsAtMs),
+      answers: attempt.answers,
+      groups: new Map(),
+      executions: [],
+    };
+    add(runAttempt(environment, stored, attempt, earlier));
+    prediction.durationMs = time.now;
   }
-  return { outcomes, durationMs, stored, applied };
+  return { program, run: stored, number };
 }
 
-function runAttempt(environment: Environment, stored: StoredRun, { actions = [] }: Attempt): AttemptOutcome {
+function rejection(rule: string, applied: Set<string>): AttemptOutcome {
+  applied.add(`reuse: rejected, because ${rule}`);
+  return { phase: "Rejected" };
+}
+
+function runAttempt(
+  environment: Environment,
+  stored: StoredRun,
+  { actions = [] }: Attempt,
+  earlier: EarlierRun | undefined,
+): AttemptOutcome {
   const { time, applied, executions } = environment;
   const { timeout = stored.workflow.timeout, suspend = false, parallelism = Infinity } = environment.program.run;
   let isSuspended = suspend && stored.attempt === 1;
@@ -119,8 +167,18 @@ function runAttempt(environment: Environment, stored: StoredRun, { actions = [] 
     keepsStopReason = !hasCleanupJobsLeft(run);
   }
   let outcome: AttemptOutcome = { phase: "Stuck" };
+  let problem: string | undefined;
+  function* prepare(state: RunState): Task<boolean> {
+    if (earlier) problem = yield* followPlan(state, stored, earlier);
+    if (!earlier || stored.plan.decisions) leaveOutUnselected(state, stored);
+    return problem === undefined;
+  }
   function* main(): Task {
-    const { phase, outputs } = yield* runWorkflow(run);
+    const { phase, outputs } = yield* runWorkflow(run, prepare);
+    if (problem !== undefined) {
+      outcome = rejection(problem, applied);
+      return;
+    }
     yield canStartWork(run);
     const reason = hasTimedOut() && !run.isTerminated() && !keepsStopReason ? "TimedOut" : shutdown;
     applied.add(`run: ends as ${reason ?? phase}`);
@@ -129,6 +187,7 @@ function runAttempt(environment: Environment, stored: StoredRun, { actions = [] 
       reason,
       outputs,
       executions,
+      plan: stored.plan.decisions,
       jobs: Object.fromEntries([
         ...(run.git.job ? listJob(["source", run.git.job]) : []),
         ...[...run.jobs].flatMap(listJob),
@@ -140,7 +199,8 @@ function runAttempt(environment: Environment, stored: StoredRun, { actions = [] 
   return outcome;
 }
 
-function listJob([id, { phase, outputs, steps = {}, instances = [] }]: [string, JobResult]): [string, JobOutcome][] {
-  const job = { phase, outputs, steps: Object.entries(steps).map(([name, step]) => ({ name, phase: step.phase })) };
+function listJob([id, result]: [string, JobResult]): [string, JobOutcome][] {
+  const { phase, outputs, origin, steps = {}, instances = [] } = result;
+  const job = { phase, outputs, origin, steps: Object.entries(steps).map(([name, step]) => ({ name, phase: step.phase })) };
   return [[id, job], ...instances.flatMap((instance, index) => listJob([`${id}.${index}`, instance]))];
 }

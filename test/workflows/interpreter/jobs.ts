@@ -30,8 +30,12 @@ const unusedWork = (run: RunState, key: string) => ({
   called: run.continuedCalls.get(key)?.last,
 });
 
-/** Runs the jobs that have no result yet. */
-export function* runWorkflow(state: RunState): Task<JobResult> {
+/**
+ * Runs the jobs that have no result yet.
+ *
+ * @param prepare runs after the source has been fetched, and returns whether jobs may start
+ */
+export function* runWorkflow(state: RunState, prepare?: (run: RunState) => Task<boolean>): Task<JobResult> {
   const { workflow, jobs, time } = state;
   yield time.latency();
   const member = joinGroup(state, workflow.concurrency);
@@ -40,12 +44,13 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
   yield anyOf(member.hasTurn, run.isStopping);
   const hasTurn = member.hasTurn();
   yield* fetchSource(run);
+  const isPrepared = prepare === undefined || (yield* prepare(run));
   function* finish(id: string, job: JobSpec): Task {
     if (jobs.has(id)) return;
     const lastAttempt = run.attempts.get(id);
     if (lastAttempt !== undefined) run.attempts.set(id, lastAttempt + 1);
-    const result = hasTurn ? yield* runJob(run, id, job) : interrupted;
-    jobs.set(id, { ...unusedWork(run, instanceKey(id)), ...result });
+    const result = hasTurn && isPrepared ? yield* runJob(run, id, job) : interrupted;
+    jobs.set(id, { ...unusedWork(run, instanceKey(id)), ...result, runAttempt: run.attempt });
   }
   yield allOf(...Object.entries(workflow.jobs).map(([id, job]) => time.spawn(finish(id, job))));
   member.leave();
@@ -57,6 +62,8 @@ export function* runWorkflow(state: RunState): Task<JobResult> {
   return {
     causes,
     ...withArtifactOutputs(run, withOutputs(phase, declarationsOf(workflow).outputs, runContexts(run))),
+    // A run of selected jobs need not have all outputs.
+    ...(prepare && run.program.run.onlyJobs && { phase }),
     isFinal,
   };
 }
@@ -105,11 +112,11 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     return { phase: "Failed", isTolerated: continuesOnError(whole) };
   const results = combinations.map((matrix) => run.keptInstances.get(instanceKey(id, matrix)));
   const limits = [run.slots, { free: limit }];
-  whole.countAttempt(0);
   if (combinations.length === 0) {
     run.applied.add("matrix: is empty");
     return { phase: "Succeeded", isEmptyMatrix: true };
   }
+  whole.countAttempt(0);
   let hasFailed = false;
   const isHeld = () => failsFast && hasFailed;
   let hasCancelledOthers = false;
@@ -136,7 +143,7 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
       failedFast ||= !whole.isCancelled();
     }
 
-    results[index] = { ...unusedWork(run, key), ...result, matrix, isFailFastVictim };
+    results[index] = { ...unusedWork(run, key), ...result, matrix, isFailFastVictim, runAttempt: run.attempt };
   }
   yield allOf(...combinations.map((matrix, index) => run.time.spawn(finish(matrix, index))));
   const instances = results.map(required);

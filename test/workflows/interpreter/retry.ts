@@ -61,6 +61,7 @@ export function applyRetry(
     ...newRunState(workflow, inputs, old.scheduledTime),
     attempt: old.attempt + 1,
     attempts: old.attempts,
+    plan: old.plan,
     history: [...old.history, old.jobs],
   };
   /** The old results, with the new inputs and attempt number. */
@@ -71,7 +72,7 @@ export function applyRetry(
   const dependentsOf = (others: readonly string[]) =>
     ids.filter((id) => dependenciesOf(workflow, id).some((need) => others.includes(need)));
 
-  const isWanted = (id: string) => holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const isWanted = (id: string) => !resultOf(id).isLeftOut && holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
   const mustSucceed = (id: string) => (hasStatusFunction(specOf(id).if) ? [] : dependenciesOf(workflow, id));
   const isExcluded = (id: string) =>
     neverRan(resultOf(id)) && ![id, ...mustSucceed(id)].map(resultOf).some(isUnfinished) && !isWanted(id);
@@ -174,7 +175,7 @@ function keepWork(plan: RetryPlan, isCalled: boolean): StoredRun | undefined {
   const ids = Object.keys(old.workflow.jobs);
   const specOf = (id: string) => required(old.workflow.jobs[id]);
   const resultOf = (id: string) => required(old.jobs.get(id));
-  const isWanted = (id: string) => holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const isWanted = (id: string) => !resultOf(id).isLeftOut && holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
   const keepsInstances = (id: string) => resultOf(id).instances && !rerunsWholeJob(plan, id);
 
   for (const id of ids) {
@@ -310,7 +311,7 @@ function continueSteps(plan: RetryPlan, id: string, result: JobResult): boolean 
   return true;
 }
 
-function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
+export function isCleanupJob(run: StoredRun, job: JobSpec): boolean {
   return (["Failed", "Cancelled"] as const).some((phase) => {
     const jobs = new Map(needsOf(job).map((need) => [need, { phase }]));
     return holds(job.if, runContexts({ ...run, jobs }), {
@@ -347,12 +348,12 @@ export function hasGate(program: Program, { uses = "", steps = [] }: JobSpec): b
   return steps.some((step) => step.suspend) || called.some((job) => hasGate(program, job));
 }
 
-function hasApprovers(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
+export function hasApprovers(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
   const called = Object.values(program.workflows[uses]?.jobs ?? {});
   return steps.some((step) => step.suspend?.approvers) || called.some((job) => hasApprovers(program, job));
 }
 
-function usesChangedStrategy(run: StoredRun, id: string, index: number): boolean {
+export function usesChangedStrategy(run: StoredRun, id: string, index: number): boolean {
   const job = required(run.workflow.jobs[id]);
   const before = required(run.jobs.get(id)?.instances);
   const after = tryEvaluate(() => expandMatrix(job, runContexts(run))) ?? [];

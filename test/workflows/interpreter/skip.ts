@@ -66,6 +66,7 @@ export function applySkip(
     attempts: new Map(attempts),
     hasChangedInputs,
     git: old.git,
+    plan: old.plan,
     history: [...old.history, old.jobs],
   };
   const skipped: JobResult = { phase: "Skipped", isTolerated: true, outputs };

@@ -59,13 +59,33 @@ export interface JobResult extends Result {
   /** The replacement came before any other request to stop. */
   readonly isSuperseded?: boolean;
   readonly hasBatch?: boolean;
+  /** The attempt of the run in which the job got its result. */
+  readonly runAttempt?: number;
+  /** The number of the run in which an adopted job ran. */
+  readonly origin?: number;
+  /** Something has changed since the adopted result was computed. */
+  readonly hasWarning?: boolean;
+  /** `onlyJobs` did not select the job. */
+  readonly isLeftOut?: boolean;
+}
+
+export const leftOut: JobResult = { phase: "Skipped", isLeftOut: true };
+
+/** How far a run with `spec.reuse` has come. All attempts of the run share this object. */
+interface PlanState {
+  hasComparison?: boolean;
+  /** The selector of the last Retry did not match the job that compares the sources. */
+  leavesComparison?: boolean;
+  decisions?: Readonly<Record<string, string>>;
+  isConfirmed?: boolean;
 }
 
 /** What one attempt of a run shares with the runs that it calls. */
 export interface Environment {
   /** The commit of each ref that the top-level run has fetched, in any attempt. */
   readonly commits: Map<string, string>;
-  readonly rootAttempt: number;
+  /** The highest attempt of any top-level run so far, which determines the commits of the simulated repository. */
+  readonly highestAttempt: number;
   readonly arePodsReplaced: Predicate;
   readonly program: Program;
   readonly time: Timeline;
@@ -247,6 +267,7 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
   attempt: 1,
   hasChangedInputs: false,
   git: {} as GitState,
+  plan: {} as PlanState,
   jobs: new Map<string, JobResult>(),
   /** The results of the earlier attempts. A kept result is the same object in each. */
   history: [] as ReadonlyMap<string, JobResult>[],

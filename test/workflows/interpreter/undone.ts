@@ -14,7 +14,7 @@ function ranAfter({ workflow, jobs, history }: StoredRun, id: string): string[] 
   );
 }
 
-const undoersOf = (run: StoredRun, id: string): string[] =>
+export const undoersOf = (run: StoredRun, id: string): string[] =>
   ranAfter(run, id).filter((other) => undoesOf(run.workflow.jobs[other]).includes(id));
 
 export const isUndone = (run: StoredRun, id: string): boolean => undoersOf(run, id).length > 0;

@@ -4,6 +4,7 @@ import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import { failsAlways } from "#test/simulation/item-worker.ts";
 import { jsonEqual } from "#util/json.ts";
 import { describeExecution, describePackages, sourceFile } from "../facts.ts";
+import { filesOf } from "../source-files.ts";
 import { renderEnv } from "./env.ts";
 import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
 import { argumentsOf } from "./passed-artifacts.ts";
@@ -92,7 +93,8 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
 
 /** A job gets the source of its own Workflow, and never the source of a caller. */
 function initialFiles({ workflow, git, applied }: RunState, job: JobSpec): Strings {
-  const content = workflow.source?.path ?? git.commit;
+  const { path } = workflow.source ?? {};
+  const content = path === undefined ? git.commit : filesOf(path)[sourceFile];
   if (content === undefined || job.source === "none") return {};
   applied.add("job: starts with the source");
   return { [sourceFile]: content };

@@ -1,0 +1,111 @@
+/** Finds the causes in "Which jobs run" of docs/concepts/reusing-results.md that `--keep` can override. */
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { jsonEqual } from "#util/json.ts";
+import { sourceFile } from "../facts.ts";
+import type { Program } from "../generator/program.ts";
+import { filesOf } from "../source-files.ts";
+import { type JobResult, neverRan, required, type StoredRun } from "./state.ts";
+import { declarationsOf } from "./values.ts";
+
+/** A run, and the definitions that it uses. */
+export interface Version {
+  readonly program: Program;
+  readonly run: StoredRun;
+}
+
+export interface JobChanges {
+  /** Why the whole job is outdated. */
+  readonly causes: readonly string[];
+  /** The matrix or an input of it has changed, so its instances must be matched. */
+  readonly hasNewMatrix: boolean;
+  /** A file of the job's source has changed, whether or not the job names it. */
+  readonly hasChangedFiles: boolean;
+}
+
+const notInDefinition = ["timeout", "timeout-minutes", "retry", "resources", "concurrency", "fail-fast", "max-parallel"];
+
+const withoutLimits = (part: unknown): unknown =>
+  JSON.parse(JSON.stringify(part, (key, value) => (notInDefinition.includes(key) ? undefined : value)));
+
+/** Returns the Actions and Workflows that a job uses, at every depth. */
+function usedBy(program: Program, part: JobSpec | StepSpec): { steps?: StepSpec[]; jobs?: WorkflowSpec["jobs"] }[] {
+  const action = program.actions[part.uses ?? ""];
+  const called = program.workflows[part.uses ?? ""];
+  const steps = "steps" in part ? part.steps : action?.steps;
+  const inner = steps ?? Object.values(called?.jobs ?? {});
+  return [...[action ?? called ?? []].flat(), ...inner.flatMap((each) => usedBy(program, each))];
+}
+
+const getsSource = ({ uses, source }: JobSpec): boolean => uses === undefined && source !== "none";
+
+/** Returns the parts of a definition that are evaluated with the run's inputs, except for the matrix. */
+function ownPartsOf({ run: { workflow } }: Version, id: string): unknown {
+  const { strategy, ...job } = required(workflow.jobs[id]);
+  const env = job.uses === undefined && workflow.env;
+  const install = job.uses === undefined && job.source === undefined && workflow.source?.install;
+  return withoutLimits({ job, isMatrix: strategy !== undefined, env, install });
+}
+
+const usedPartsOf = ({ program, run }: Version, id: string): unknown =>
+  withoutLimits(usedBy(program, required(run.workflow.jobs[id])));
+
+function sourceFilesOf({ workflow: { source }, git }: StoredRun): Record<string, string> | undefined {
+  if (source?.git === undefined) return source?.path === undefined ? {} : filesOf(source.path);
+  return git.commit === undefined ? undefined : { [sourceFile]: git.commit };
+}
+
+/** Returns undefined if a run has not fetched its source. */
+export function changedFiles(old: StoredRun, current: StoredRun): string[] | undefined {
+  const [before, after] = [sourceFilesOf(old), sourceFilesOf(current)];
+  return before && after && Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path]);
+}
+
+function knownChanges(old: StoredRun, current: StoredRun): string[] | undefined {
+  const files = changedFiles(old, current);
+  return files?.length === 0 || current.plan.hasComparison ? files : undefined;
+}
+
+/** Whether a called Workflow fetches a branch whose commit may not be the commit that it had in the earlier run. */
+function callsChangedBranch(old: Version, { program, run }: Version, job: JobSpec): boolean {
+  const branches = usedBy(program, job).flatMap((used) => (used as Partial<WorkflowSpec>).source?.git ?? []);
+  const ref = run.workflow.source?.git?.commitSHA;
+  return branches.some(
+    ({ commitSHA }) => commitSHA !== ref || commitSHA?.includes("${{") || run.git.commit !== old.run.git.commit,
+  );
+}
+
+export function changesOf(old: Version, current: Version, id: string, result: JobResult): JobChanges {
+  const job = required(current.run.workflow.jobs[id]);
+  const { strategy } = job;
+  const own = JSON.stringify(ownPartsOf(current, id));
+  const used = JSON.stringify(usedPartsOf(current, id));
+  const matrix = JSON.stringify(strategy?.matrix ?? {});
+  const attempts = [current.run.attempt, ...[result, ...(result.instances ?? [])].map(({ runAttempt }) => runAttempt)];
+
+  const inputs = Object.keys(declarationsOf(current.run.workflow).inputs ?? {});
+  const changedInputs = inputs.filter((name) => current.run.inputs[name] !== old.run.inputs[name]);
+  const readsChangedInput = (text: string) => changedInputs.some((name) => text.includes(`inputs.${name}`));
+  const reads = (name: string) => (own + used).includes(name);
+  const files = getsSource(job) && !neverRan(result) ? knownChanges(old.run, current.run) : [];
+  const names = (path: string) => new RegExp(`\\b${path}\\b`).test((own + used).replaceAll("\\n", " "));
+
+  const cases = {
+    definition:
+      !jsonEqual(ownPartsOf(old, id), ownPartsOf(current, id)) ||
+      !jsonEqual(usedPartsOf(old, id), usedPartsOf(current, id)),
+    "called branch": !neverRan(result) && callsChangedBranch(old, current, job),
+    input: readsChangedInput(own),
+    "run name": reads("run.name"),
+    commit: own.includes("run.commit") && current.run.git.commit !== old.run.git.commit,
+    attempt: (reads("run.attempt") || reads("job.attempt")) && attempts.some((attempt) => attempt !== 1),
+    "named file": files?.some(names) ?? true,
+  };
+  return {
+    causes: Object.entries(cases).flatMap(([cause, applies]) => (applies ? cause : [])),
+    hasNewMatrix:
+      readsChangedInput(matrix) ||
+      !jsonEqual(withoutLimits(strategy ?? {}), withoutLimits(old.run.workflow.jobs[id]?.strategy ?? {})),
+    hasChangedFiles: files?.length !== 0,
+  };
+}
