@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
@@ -82,6 +83,8 @@ export class SimulatedCluster {
   readonly cancelledByUser = new Set<string>();
   /** The names of the objects that a user has deleted. */
   readonly deletedByUser = new Set<string>();
+  /** The version of its Workflow that each WorkflowRun uses, by UID. */
+  readonly definitions = new Map<string, WorkflowSpec>();
   readonly processes = new Set<SimulatedProcess>();
   readonly #rules: Rule[] = [];
   readonly #startCounts = new Map<string, number>();

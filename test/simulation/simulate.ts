@@ -16,6 +16,7 @@ import { placementRules } from "./guarantees/placement.ts";
 import { progressProblem } from "./guarantees/progress.ts";
 import { resultRules } from "./guarantees/results.ts";
 import { retryRules } from "./guarantees/retries.ts";
+import { reuseRules } from "./guarantees/reuse.ts";
 import { timeoutRules } from "./guarantees/timeouts.ts";
 import { scheduledTimeRule, unreportedResults } from "./guarantees/unattended.ts";
 import { Nodes } from "./nodes.ts";
@@ -45,6 +46,8 @@ import { BatchWorkload } from "./workloads/batches.ts";
 import { FunctionWorkload } from "./workloads/functions.ts";
 import { leaveGatesWaiting, useSaving } from "./workloads/maintenance.ts";
 import { Operations } from "./workloads/operations.ts";
+import { claimName } from "./workloads/pools.ts";
+import { useReuse } from "./workloads/reuse.ts";
 import { useRunbooks } from "./workloads/runbooks.ts";
 import { useSchedules } from "./workloads/schedules.ts";
 import { Workload } from "./workloads/workload.ts";
@@ -140,6 +143,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     scheduledTimeRule(cluster),
     cleanupRules(cluster),
     retryRules(cluster),
+    reuseRules(cluster),
     discardedAttemptRules(cluster),
     decisionRules(cluster),
     concurrencyRules(cluster, () => node.pods.values()),
@@ -164,6 +168,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   if (hasPlainRuns && options.defect === undefined) {
     await useSchedules(cluster, "large");
     useRunbooks(cluster, "large");
+    await useReuse(cluster, "large", node.storeOf(system.metadata.uid, claimName));
   }
   if (nodes) await useSaving(cluster, nodes);
   if (archive) useArchive(cluster, archive);

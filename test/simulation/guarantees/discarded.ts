@@ -6,11 +6,21 @@ import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import { allStepsOf, attemptOf, ignoresCleanup, type JobView, jobsOf, jobsWithNewPhase, onRunUpdate } from "./views.ts";
+import { allStepsOf, attemptOf, ignoresCleanup, type JobView, jobsOf, jobsWithNewPhase, onRunUpdate, withCallers } from "./views.ts";
 
 export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
-  /** The UIDs of the Runs of discarded job attempts, and the names of their workspaces, which hold their variables. */
-  const discarded = new Set<string | undefined>();
+  /**
+   * The UIDs of the Runs of discarded job attempts, and the names of their workspaces, which hold their variables. Each
+   * top-level run has a separate set, because a Retry does not take a result from the other runs that share it.
+   */
+  const discardedByRun = new Map<string, Set<string | undefined>>();
+
+  function discardedIn(workflowRun: WorkflowRun): Set<string | undefined> {
+    const { metadata, status } = withCallers(cluster, workflowRun).at(-1) ?? workflowRun;
+    const discarded = discardedByRun.get(metadata.uid) ?? discardedByRun.get(status?.restoredFrom?.uid ?? "") ?? new Set();
+    discardedByRun.set(metadata.uid, discarded);
+    return discarded;
+  }
 
   /**
    * The UIDs of the Runs of cleanup steps that a Retry has ignored. Their artifacts stay with the job, like their
@@ -57,6 +67,7 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
     continued: readonly JobView[],
   ): void {
     const isRetry = attemptOf(workflowRun) > attemptOf(old);
+    const discarded = discardedIn(workflowRun);
     const kept = jobsOf(cluster, workflowRun)
       .filter(({ key }) => !reopened.some((job) => job.key === key))
       .concat(continued)
@@ -70,7 +81,7 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
   }
 
   /** Checks what a finished job has used, and what it offers to later jobs. */
-  function checkEnd(job: JobView): void {
+  function checkEnd(workflowRun: WorkflowRun, job: JobView): void {
     const used = runsOf(job).flatMap(({ metadata, spec }) => [
       metadata.uid,
       spec.workspace?.name,
@@ -80,7 +91,7 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
     if (sources.length > 0)
       check(
         job.subject,
-        sources.filter((source) => discarded.has(source)),
+        sources.filter((source) => discardedIn(workflowRun).has(source)),
       );
   }
 
@@ -99,7 +110,7 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
     change: onRunUpdate((workflowRun, old) => {
       noteDiscarded(workflowRun, old);
       if (![workflowRun, ...jobsOf(cluster, workflowRun)].some((each) => attemptOf(each) > 1)) return;
-      for (const job of jobsWithNewPhase(cluster, workflowRun, old)) if (hasEnded(job.status.phase)) checkEnd(job);
+      for (const job of jobsWithNewPhase(cluster, workflowRun, old)) if (hasEnded(job.status.phase)) checkEnd(workflowRun, job);
     }),
   };
 }

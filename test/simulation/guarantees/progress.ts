@@ -6,7 +6,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import type { SimulatedCluster } from "../cluster.ts";
 import { holdersOf } from "./concurrency.ts";
 import { deadlinesOf } from "./timeouts.ts";
-import { allStepsOf, isInProgress, isSuspended, type JobView, jobsOf, needsOf, ownerOf } from "./views.ts";
+import { allStepsOf, compareJobId, isInProgress, isSuspended, type JobView, jobsOf, needsOf, ownerOf } from "./views.ts";
 
 /** The simulation does not wait for a timeout that is further away, in milliseconds. */
 const horizonMs = 6 * 60_000;
@@ -59,7 +59,7 @@ function jobWaits(cluster: SimulatedCluster, workflowRun: WorkflowRun, job: JobV
   const instances = running.filter(({ id }) => id === job.id);
   return (
     isSuspended(cluster, workflowRun) ||
-    others.some((other) => needsOf(job.spec).includes(other.key) && waits(other)) ||
+    others.some((other) => [compareJobId, ...needsOf(job.spec)].includes(other.key) && waits(other)) ||
     (job.status.reason === "RuntimeNotFound" && cluster.object(runtimes, job.spec["runs-on"] ?? "") === undefined) ||
     isFull(running, workflowRun.spec.parallelism) ||
     isFull(instances, job.spec.strategy?.["max-parallel"]) ||

@@ -36,8 +36,11 @@ export function resultRules(cluster: SimulatedCluster): Rule {
     const { id, key, spec, status } = job;
     if (hasPassed(status)) return true;
     if (status.phase !== "Skipped" || key !== id) return false;
+    const { jobs } = definitionOf(cluster, workflowRun);
+    const selected = workflowRun.spec.onlyJobs?.flatMap((only) => [only, ...dependenciesOf(jobs, only)]);
+    if (status.reason === "LeftOut") return selected?.includes(id) === false;
     if (status.reason !== "ConditionNotMet" && status.reason !== "NeedsNotSucceeded") return false;
-    const dependencies = dependenciesOf(definitionOf(cluster, workflowRun).jobs, id);
+    const dependencies = dependenciesOf(jobs, id);
     const success = dependencies.every(
       (need) => workflowRun.status?.jobs?.[need]?.phase !== "Skipped" || workflowRun.status.jobs[need].continued,
     );

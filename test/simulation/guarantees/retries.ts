@@ -192,7 +192,9 @@ function cleanupAfter(id: string, jobs: WorkflowSpec["jobs"], old: WorkflowRun, 
 }
 
 function isNewlySkipped({ key, status }: JobView, workflowRun: WorkflowRun): boolean {
-  const { reason, opened } = workflowRun.status?.jobs?.[key] ?? {};
+  const { reason, opened, origin } = workflowRun.status?.jobs?.[key] ?? {};
+  // reuse.ts checks that the earlier run had the same result.
+  if (origin !== undefined) return false;
   return reason === "SkippedByUser" && status.reason !== reason && (opened?.runAttempt ?? 1) === attemptOf(workflowRun);
 }
 
@@ -243,15 +245,21 @@ function checkKeptSteps(cluster: SimulatedCluster, job: JobView, next: JobView |
 /** Returns the keys that determine the result of a job, or of one instance with given matrix values. */
 const computationOf = ({ strategy: _strategy, concurrency: _group, name: _name, ...rest }: JobSpec): JobSpec => rest;
 
-function changedInputs({ inputs, on }: WorkflowSpec, { spec, status }: WorkflowRun, overrides: object): string[] {
+/** Returns the current value of each input that a Workflow declares. */
+export function inputsOf({ inputs, on }: WorkflowSpec, { spec, status }: WorkflowRun): Record<string, string> {
   const triggers = Object.values(on ?? {}) as (Pick<WorkflowSpec, "inputs"> | null)[];
-  const declared = inputs ?? triggers.find((trigger) => trigger?.inputs)?.inputs;
-  const before: Record<string, unknown> = { ...spec.inputs, ...status?.inputs };
-  return Object.entries(overrides).flatMap(([name, value]) => {
-    const { type = "string", options, default: fallback } = declared?.[name] ?? {};
+  const declared = inputs ?? triggers.find((trigger) => trigger?.inputs)?.inputs ?? {};
+  const given: Record<string, unknown> = { ...spec.inputs, ...status?.inputs };
+  const values = Object.entries(declared).map(([name, { type = "string", options, default: fallback }]) => {
     const empty = { string: "", artifact: "", number: 0, boolean: false, choice: options?.[0] }[type];
-    return String(before[name] ?? fallback ?? empty) === String(value) ? [] : [name];
+    return [name, String(given[name] ?? fallback ?? empty)];
   });
+  return Object.fromEntries(values);
+}
+
+function changedInputs(workflow: WorkflowSpec, workflowRun: WorkflowRun, overrides: object): string[] {
+  const before = inputsOf(workflow, workflowRun);
+  return Object.entries(overrides).flatMap(([name, value]) => (before[name] === String(value) ? [] : [name]));
 }
 
 function readsChangedStrategy(job: JobView, kept: JobView, old: WorkflowRun, workflowRun: WorkflowRun): boolean {
@@ -263,7 +271,11 @@ function readsChangedStrategy(job: JobView, kept: JobView, old: WorkflowRun, wor
   );
 }
 
-function containsGate(cluster: SimulatedCluster, { steps = [], uses = "" }: JobSpec): boolean {
+export function containsGate(cluster: SimulatedCluster, job: JobSpec, withApprovers = false): boolean {
+  const { steps = [], uses = "" } = job;
   const called = Object.values(cluster.lastVersion(workflows, uses)?.spec.jobs ?? {});
-  return steps.some(({ suspend }) => suspend !== undefined) || called.some((job) => containsGate(cluster, job));
+  return (
+    steps.some(({ suspend }) => (withApprovers ? suspend?.approvers : suspend) !== undefined) ||
+    called.some((each) => containsGate(cluster, each, withApprovers))
+  );
 }

@@ -6,6 +6,8 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import type { KubeObject } from "#api/meta.ts";
 import { actions, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
+import { controllerRevisions } from "#kube/builtin.ts";
+import { readSnapshot } from "#workflows/templates/snapshot.ts";
 import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 
 export interface JobView {
@@ -40,12 +42,38 @@ export const dependenciesOf = (jobs: WorkflowSpec["jobs"], id: string): string[]
   ...new Set(needsOf(jobs[id]).flatMap((need) => [need, ...dependenciesOf(jobs, need)])),
 ];
 
-/** Simulated users never edit the jobs of a Workflow, so its last version is the version that the run uses. */
-export const definitionOf = (cluster: SimulatedCluster, { spec }: WorkflowRun): WorkflowSpec =>
-  cluster.lastVersion(workflows, spec.workflowRef?.name ?? "")?.spec ?? { jobs: spec.jobs ?? {} };
+/**
+ * Returns the version of the Workflow that a run uses. If a user edits the Workflow as the run starts, either version is
+ * correct, so the run's snapshot decides. Simulated users never edit Actions or called Workflows.
+ */
+export function definitionOf(cluster: SimulatedCluster, workflowRun: WorkflowRun): WorkflowSpec {
+  const { metadata, spec, status } = workflowRun;
+  const known = cluster.definitions.get(metadata.uid);
+  if (known !== undefined) return known;
+
+  const revision = cluster.lastVersion(controllerRevisions, status?.snapshotRef?.name ?? "");
+  const read = revision && readSnapshot(revision, workflowRun);
+  const saved = read?.ok ? read.snapshot.workflow?.spec : undefined;
+  if (saved !== undefined) cluster.definitions.set(metadata.uid, saved);
+
+  return saved ?? cluster.lastVersion(workflows, spec.workflowRef?.name ?? "")?.spec ?? { jobs: spec.jobs ?? {} };
+}
+
+/** The job that compares the sources of two runs. All other jobs wait for it. */
+export const compareJobId = "compare-source";
+
+const compareJobOn = (runtime: string): JobSpec => ({
+  "runs-on": runtime,
+  timeout: "5m",
+  retry: { attempts: 3 },
+  "continue-on-error": true,
+  steps: [{ run: "" }],
+});
 
 export function jobsOf(cluster: SimulatedCluster, workflowRun: WorkflowRun): JobView[] {
-  const { jobs } = definitionOf(cluster, workflowRun);
+  const { comparedOn } = workflowRun.status?.reuse ?? {};
+  const written = definitionOf(cluster, workflowRun).jobs;
+  const jobs = comparedOn === undefined ? written : { ...written, [compareJobId]: compareJobOn(comparedOn) };
   return Object.entries(workflowRun.status?.jobs ?? {}).map(([key, status]) => {
     const [id = key] = key.split(".");
     const subject = `WorkflowRun ${workflowRun.metadata.name} job ${key}`;
@@ -70,6 +98,13 @@ export function stepsOf(cluster: SimulatedCluster, { subject, spec, status }: Jo
 /** Returns the steps of a job, including the steps of its Actions. */
 export const allStepsOf = (cluster: SimulatedCluster, job: JobView): StepView[] =>
   stepsOf(cluster, job).flatMap((step) => [step, ...stepsOf(cluster, step)]);
+
+/** Returns the Actions and the Workflows that a job uses, at every depth. */
+export function templatesOf(cluster: SimulatedCluster, { uses = "", steps = [] }: JobSpec): object[] {
+  const called = cluster.lastVersion(workflows, uses)?.spec;
+  if (called === undefined) return steps.flatMap((step) => cluster.lastVersion(actions, step.uses ?? "")?.spec ?? []);
+  return [called, ...Object.values(called.jobs).flatMap((job) => templatesOf(cluster, job))];
+}
 
 /** Returns the WorkflowRun that created an object, even after that run was deleted. */
 export function ownerOf(cluster: SimulatedCluster, { metadata }: KubeObject): WorkflowRun | undefined {

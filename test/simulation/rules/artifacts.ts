@@ -21,7 +21,9 @@ export function artifactRules(cluster: SimulatedCluster, report: Report): Rule {
         if (batchEntry(metadata.uid) === runUid) report(rule, subject, `Batch ${metadata.name} exists`);
       }
       for (const { metadata, spec, status } of cluster.objects(workflowRuns)) {
-        const refs = Object.values(status?.jobs ?? {}).flatMap(({ artifacts }) => Object.values(artifacts ?? {}));
+        // A sweep can miss references that were just adopted. `guarantees/reuse.ts` checks that no job starts then.
+        const jobs = Object.values(status?.jobs ?? {}).filter(({ origin }) => !origin || status?.reuse?.confirmed);
+        const refs = jobs.flatMap(({ artifacts }) => Object.values(artifacts ?? {}));
         refs.push(...Object.values(status?.artifacts ?? {}), ...inputArtifacts(spec.inputs).map(([, ref]) => ref));
         if (refs.some((ref) => runUidOf(ref) === runUid))
           report(rule, subject, `WorkflowRun ${metadata.name} has them`);

@@ -86,6 +86,8 @@ export function attemptRules(cluster: SimulatedCluster, report: Report, pods: ()
     }
     // The result of a chunk is the result of its items, which `batches.ts` checks.
     if (run.spec.mode?.task?.chunk !== undefined) return;
+    // The agent compares two sources without starting a program.
+    if (run.spec.mode?.task?.compareInputs) return;
     const exit = exits.get(executionKey(id));
     const description = `${JSON.stringify(exit)}, and the Run reports ${status.phase} ${reason} ${status.exitCode}`;
     if (status.phase === "Succeeded") checkSuccess(status, subject, id, description);

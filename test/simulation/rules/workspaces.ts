@@ -1,3 +1,4 @@
+import { sourceFile } from "#test/workflows/facts.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
@@ -94,7 +95,14 @@ export function workspaceRules(cluster: SimulatedCluster, report: Report): Rule 
       attempt,
       ...(workspace === undefined ? {} : { workspace }),
     });
-    for (const { ref, path } of run.spec.artifactInputs ?? []) {
+    for (const { ref, path, initial } of run.spec.artifactInputs ?? []) {
+      if (initial) {
+        // A Workflow's source is a folder, whose files the steps of a job can change.
+        const code = await pod.files.readFile(`${layout.workingDirectory}/${sourceFile}`, 10_000).catch(() => undefined);
+        if (code === undefined) report("inputs are in place when a Run starts", subject, "the source is missing");
+        continue;
+      }
+
       // A called Workflow can return an artifact under another name. Its location keeps the original name.
       const [, producer = "", ...rest] = ref.location.filesystem?.path.split("/") ?? [];
       const found = await pod.files.readFile(`${layout.workingDirectory}/${path}`, 10_000).catch(() => undefined);

@@ -33,6 +33,13 @@ export class SimulatedUser {
     });
   }
 
+  async replaceSpec<T extends KubeObject & { spec: unknown }>(kind: ResourceType<T>, name: string, spec: T["spec"]): Promise<void> {
+    await this.#attempt(`edits ${kind.kind} ${name}`, async () => {
+      const stored = await this.cluster.user.of(kind).get({ name, namespace });
+      await this.cluster.user.of(kind).update({ ...stored, spec });
+    });
+  }
+
   async delete<T extends KubeObject>(kind: ResourceType<T>, name: string): Promise<void> {
     this.cluster.deletedByUser.add(name);
     await this.#attempt(`deletes ${kind.kind} ${name}`, () => this.cluster.user.of(kind).delete({ name, namespace }));
@@ -49,11 +56,12 @@ export class SimulatedUser {
     try {
       await operation();
     } catch (error) {
-      // Admission correctly rejects (422) a reference to a workspace or Workflow that was just deleted.
+      // Admission correctly rejects (422) a reference to a workspace or Workflow that was just deleted, and a
+      // request to reuse a run that is deleted, retried or a trial.
       const rejected =
         error instanceof StatusError &&
         error.code === 422 &&
-        /spec\.((workspace|workflowRef)\.name|jobs\.\S+\.uses)/.test(error.message);
+        /spec\.((workspace|workflowRef)\.name|jobs\.\S+\.uses|reuse|onlyJobs)/.test(error.message);
       if (rejected || isNotFound(error) || isConflict(error)) return;
       this.cluster.report("user requests are accepted", description, String(error));
     }
