@@ -41,7 +41,10 @@ function endJob(job: JobStatus, interruption: Interruption): JobStatus {
     return jobWorkflowStatus(send(jobWorkflowMachine, restoreJobWorkflow(job), [cancel, { type: "CHILD_ENDED", now }]));
   }
   const steps = job.steps.map((each) => endStep(each, interruption));
-  return jobStatus(send(jobMachine, restoreJob(job), [cancel, { type: "STEPS", steps }, { type: "STEPS_ENDED", now }]));
+  const leaveQueue = { type: "QUEUE_SEEN", waitsFor: "Nothing", since: now } as const;
+  return jobStatus(
+    send(jobMachine, restoreJob(job), [leaveQueue, cancel, { type: "STEPS", steps }, { type: "STEPS_ENDED", now }]),
+  );
 }
 
 function endStep(status: StepStatus, interruption: Interruption): StepStatus {
