@@ -69,6 +69,11 @@ export function observeReuse(context: RunContext, status: WorkflowRunFields): Re
   const { now } = context;
   const runs = runsOf(context, status);
   if (runs === undefined || reuse?.confirmed) return undefined;
+
+  // A run must not end before its Runs, so even a problem waits for these jobs.
+  const implicitJobs = [sourceJobId, compareJobId].map((id) => memberOf(jobs, id));
+  if (implicitJobs.some((job) => job?.startTime !== undefined && !hasEnded(job.phase))) return undefined;
+
   if (typeof runs === "string") return { problem: runs, now };
   if (reuse === undefined) return undefined;
   if (reuse.jobs === undefined) return observePlan(runs, reuse, now);
