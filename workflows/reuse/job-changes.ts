@@ -100,7 +100,8 @@ function changedRunValues({ id }: JobPlan, { current, earlier }: RunPair): strin
   const { jobs, commit } = earlier.run.status ?? {};
   const attemptOf = (status: JobStatus | undefined) => status?.opened?.runAttempt ?? 1;
   const attempts = [memberOf(jobs, id), ...instanceStatuses(jobs, id)].map(attemptOf);
-  const hasOtherAttempt = attempts.some((attempt) => attempt !== (current.run.status?.attempt ?? 1));
+  // After a Retry, equal run attempts do not imply equal job attempts, and an adopted job counts as a first attempt.
+  const hasOtherAttempt = [...attempts, current.run.status?.attempt ?? 1].some((attempt) => attempt > 1);
   const hasOtherCommit = commit !== current.run.status?.commit;
   return [
     "name",
