@@ -50,7 +50,10 @@ const shutdownReasons = ["Stopped", "Terminated", "TimedOut"];
 
 export function factsOf(outcomes: readonly AttemptOutcome[]): Facts {
   const facts = new Map<string, string>();
-  for (const [index, { run, phase, reason = "", outputs, jobs = {}, plan = {}, executions = [] }] of outcomes.entries()) {
+  for (const [
+    index,
+    { run, phase, reason = "", outputs, jobs = {}, plan = {}, executions = [] },
+  ] of outcomes.entries()) {
     const attempt = `attempt ${index + 1 - outcomes.findIndex((first) => first.run === run)}`;
     const prefix = run === undefined ? attempt : `run ${run}, ${attempt}`;
     const add = (subject: string, value: string) => facts.set(`${prefix}: ${subject}`, value);

@@ -1,13 +1,14 @@
 /** Plays a scenario on a simulated or a real cluster. */
-import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
-import type { New } from "#api/meta.ts";
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { actions, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import type { Client, ResourceType } from "#kube/resource.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
+import type { Client, ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { type AttemptOutcome, endsScenario } from "./facts.ts";
 import type { Program } from "./generator/program.ts";
@@ -92,7 +93,7 @@ const requestFields = /spec\.(reuse|onlyJobs)/;
 function outcomeOf(status: WorkflowRunStatus, executions: readonly string[]): AttemptOutcome {
   const { reason, message = "", reuse } = status;
   if (reason === "CannotReuse" || (reason === "InvalidWorkflow" && requestFields.test(message)))
-    return { ...{ message }, phase: "Rejected", executions };
+    return { phase: "Rejected", executions };
 
   // The plan shows what the comparison of the sources has found.
   const { "compare-source": _comparison, ...own } = status.jobs ?? {};

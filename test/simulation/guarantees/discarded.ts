@@ -6,7 +6,16 @@ import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import { allStepsOf, attemptOf, ignoresCleanup, type JobView, jobsOf, jobsWithNewPhase, onRunUpdate, withCallers } from "./views.ts";
+import {
+  allStepsOf,
+  attemptOf,
+  ignoresCleanup,
+  type JobView,
+  jobsOf,
+  jobsWithNewPhase,
+  onRunUpdate,
+  withCallers,
+} from "./views.ts";
 
 export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
   /**
@@ -17,7 +26,8 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
 
   function discardedIn(workflowRun: WorkflowRun): Set<string | undefined> {
     const { metadata, status } = withCallers(cluster, workflowRun).at(-1) ?? workflowRun;
-    const discarded = discardedByRun.get(metadata.uid) ?? discardedByRun.get(status?.restoredFrom?.uid ?? "") ?? new Set();
+    const discarded =
+      discardedByRun.get(metadata.uid) ?? discardedByRun.get(status?.restoredFrom?.uid ?? "") ?? new Set();
     discardedByRun.set(metadata.uid, discarded);
     return discarded;
   }
@@ -110,7 +120,8 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
     change: onRunUpdate((workflowRun, old) => {
       noteDiscarded(workflowRun, old);
       if (![workflowRun, ...jobsOf(cluster, workflowRun)].some((each) => attemptOf(each) > 1)) return;
-      for (const job of jobsWithNewPhase(cluster, workflowRun, old)) if (hasEnded(job.status.phase)) checkEnd(workflowRun, job);
+      for (const job of jobsWithNewPhase(cluster, workflowRun, old))
+        if (hasEnded(job.status.phase)) checkEnd(workflowRun, job);
     }),
   };
 }

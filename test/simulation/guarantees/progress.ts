@@ -6,7 +6,16 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import type { SimulatedCluster } from "../cluster.ts";
 import { holdersOf } from "./concurrency.ts";
 import { deadlinesOf } from "./timeouts.ts";
-import { allStepsOf, compareJobId, isInProgress, isSuspended, type JobView, jobsOf, needsOf, ownerOf } from "./views.ts";
+import {
+  allStepsOf,
+  compareJobId,
+  isInProgress,
+  isSuspended,
+  type JobView,
+  jobsOf,
+  needsOf,
+  ownerOf,
+} from "./views.ts";
 
 /** The simulation does not wait for a timeout that is further away, in milliseconds. */
 const horizonMs = 6 * 60_000;

@@ -1,10 +1,10 @@
-import { sourceFile } from "#test/workflows/facts.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
 import { runLayout, workspaceLayout } from "#files/layout.ts";
+import { sourceFile } from "#test/workflows/facts.ts";
 import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import { artifactContent } from "../script.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
@@ -98,7 +98,9 @@ export function workspaceRules(cluster: SimulatedCluster, report: Report): Rule 
     for (const { ref, path, initial } of run.spec.artifactInputs ?? []) {
       if (initial) {
         // A Workflow's source is a folder, whose files the steps of a job can change.
-        const code = await pod.files.readFile(`${layout.workingDirectory}/${sourceFile}`, 10_000).catch(() => undefined);
+        const code = await pod.files
+          .readFile(`${layout.workingDirectory}/${sourceFile}`, 10_000)
+          .catch(() => undefined);
         if (code === undefined) report("inputs are in place when a Run starts", subject, "the source is missing");
         continue;
       }

@@ -33,7 +33,11 @@ export class SimulatedUser {
     });
   }
 
-  async replaceSpec<T extends KubeObject & { spec: unknown }>(kind: ResourceType<T>, name: string, spec: T["spec"]): Promise<void> {
+  async replaceSpec<T extends KubeObject & { spec: unknown }>(
+    kind: ResourceType<T>,
+    name: string,
+    spec: T["spec"],
+  ): Promise<void> {
     await this.#attempt(`edits ${kind.kind} ${name}`, async () => {
       const stored = await this.cluster.user.of(kind).get({ name, namespace });
       await this.cluster.user.of(kind).update({ ...stored, spec });

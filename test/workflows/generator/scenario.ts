@@ -1,12 +1,12 @@
 import { RandomStream } from "#test/simulation/random-stream.ts";
 import { type AttemptOutcome, endsScenario } from "../facts.ts";
-import { required } from "../interpreter/state.ts";
-import { generateContinuation } from "./continuation.ts";
 import { interpret, type Prediction } from "../interpreter/interpret.ts";
 import { outputNames } from "../interpreter/skip.ts";
+import { required } from "../interpreter/state.ts";
 import { uniformTiming } from "../interpreter/timeline.ts";
 import { type Attempt, runsOf, type Scenario, type TimedAction } from "../scenario.ts";
 import { addCaches } from "./caches.ts";
+import { generateContinuation } from "./continuation.ts";
 import { addGitSources } from "./git.ts";
 import { generateWithCleanup } from "./pipeline.ts";
 import type { Program, ProgramOptions } from "./program.ts";

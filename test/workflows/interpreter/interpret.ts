@@ -5,11 +5,11 @@
 import { type AttemptOutcome, endsScenario, type JobOutcome } from "../facts.ts";
 import { workflowOf } from "../generator/program.ts";
 import { type Attempt, runsOf, type Scenario, type ScenarioRun } from "../scenario.ts";
-import { brokenRule, type EarlierRun, followPlan, leaveOutUnselected } from "./reuse.ts";
 import { withPostSteps } from "./caches.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";
 import { hasCleanupJobsLeft, runWorkflow } from "./jobs.ts";
 import { applyRetry } from "./retry.ts";
+import { brokenRule, type EarlierRun, followPlan, leaveOutUnselected } from "./reuse.ts";
 import { applySkip } from "./skip.ts";
 import {
   canStartWork,
@@ -201,6 +201,11 @@ function runAttempt(
 
 function listJob([id, result]: [string, JobResult]): [string, JobOutcome][] {
   const { phase, outputs, origin, steps = {}, instances = [] } = result;
-  const job = { phase, outputs, origin, steps: Object.entries(steps).map(([name, step]) => ({ name, phase: step.phase })) };
+  const job = {
+    phase,
+    outputs,
+    origin,
+    steps: Object.entries(steps).map(([name, step]) => ({ name, phase: step.phase })),
+  };
   return [[id, job], ...instances.flatMap((instance, index) => listJob([`${id}.${index}`, instance]))];
 }

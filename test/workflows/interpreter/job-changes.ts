@@ -23,7 +23,15 @@ export interface JobChanges {
   readonly hasChangedFiles: boolean;
 }
 
-const notInDefinition = ["timeout", "timeout-minutes", "retry", "resources", "concurrency", "fail-fast", "max-parallel"];
+const notInDefinition = [
+  "timeout",
+  "timeout-minutes",
+  "retry",
+  "resources",
+  "concurrency",
+  "fail-fast",
+  "max-parallel",
+];
 
 const withoutLimits = (part: unknown): unknown =>
   JSON.parse(JSON.stringify(part, (key, value) => (notInDefinition.includes(key) ? undefined : value)));

@@ -72,7 +72,8 @@ export function applyRetry(
   const dependentsOf = (others: readonly string[]) =>
     ids.filter((id) => dependenciesOf(workflow, id).some((need) => others.includes(need)));
 
-  const isWanted = (id: string) => !resultOf(id).isLeftOut && holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const isWanted = (id: string) =>
+    !resultOf(id).isLeftOut && holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
   const mustSucceed = (id: string) => (hasStatusFunction(specOf(id).if) ? [] : dependenciesOf(workflow, id));
   const isExcluded = (id: string) =>
     neverRan(resultOf(id)) && ![id, ...mustSucceed(id)].map(resultOf).some(isUnfinished) && !isWanted(id);
@@ -175,7 +176,8 @@ function keepWork(plan: RetryPlan, isCalled: boolean): StoredRun | undefined {
   const ids = Object.keys(old.workflow.jobs);
   const specOf = (id: string) => required(old.workflow.jobs[id]);
   const resultOf = (id: string) => required(old.jobs.get(id));
-  const isWanted = (id: string) => !resultOf(id).isLeftOut && holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const isWanted = (id: string) =>
+    !resultOf(id).isLeftOut && holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
   const keepsInstances = (id: string) => resultOf(id).instances && !rerunsWholeJob(plan, id);
 
   for (const id of ids) {

@@ -1,0 +1,119 @@
+/** Follows "Which jobs run" in docs/concepts/reusing-results.md. */
+import { jsonEqual } from "#util/json.ts";
+import { holds, tryEvaluate } from "./expressions.ts";
+import { changesOf, type JobChanges, type Version } from "./job-changes.ts";
+import { hasApprovers, hasGate, isCleanupJob, usesChangedStrategy } from "./retry.ts";
+import {
+  conclusionOf,
+  dependenciesOf,
+  instanceKey,
+  isUnfinished,
+  type JobResult,
+  jobStatus,
+  neverRan,
+  required,
+  runContexts,
+  type StoredRun,
+} from "./state.ts";
+import { undoersOf, undoesOf } from "./undone.ts";
+import { expandMatrix } from "./values.ts";
+
+interface Causes {
+  /** Why each of these jobs keeps nothing. */
+  readonly whole: Map<string, string>;
+  /** Why each of these matrices keeps only its valid instances, unless it is also in `whole`. */
+  readonly partial: Map<string, string>;
+  /** The jobs for which something has changed. */
+  readonly warned: Set<string>;
+}
+
+export function findCauses(current: Version, earlier: Version): Causes {
+  const ids = Object.keys(current.run.workflow.jobs);
+  const causes: Causes = { whole: new Map(), partial: new Map(), warned: new Set() };
+  for (const id of ids) addOwnCauses(causes, current, earlier, id);
+
+  // Each round can find jobs that depend on the last round's jobs, or that those jobs have undone.
+  for (const _round of ids) {
+    for (const id of ids.filter((id) => !causes.whole.has(id))) {
+      const cause = causeInOtherJobs(causes, current.run, earlier.run, id);
+      if (cause !== undefined) causes.whole.set(id, cause);
+    }
+  }
+  return causes;
+}
+
+function addOwnCauses({ whole, partial, warned }: Causes, current: Version, earlier: Version, id: string): void {
+  const { program, run } = current;
+  const { reuse: { rerun = [], keep = [] } = {}, onlyJobs = [] } = program.run;
+  const result = earlier.run.jobs.get(id);
+  if (result === undefined || result.isLeftOut) return void whole.set(id, "new or left out");
+
+  const changes = changesOf(earlier, current, id, result);
+  if (needsWarning(changes, result)) warned.add(id);
+  const change = changes.causes[0] ?? (warned.has(id) && precedesApprovers(current, id) && "precedes approvers");
+  if (change && !keep.includes(id)) whole.set(id, change);
+
+  if (changes.hasNewMatrix && hasOtherInstances(run, earlier.run, id)) {
+    const isEmpty = combinationsOf(run, earlier.run, id)?.length === 0;
+    (result.instances && !isEmpty ? partial : whole).set(id, "matrix");
+  }
+  if (isUnfinished(result)) (result.instances?.some(isUnfinished) ? partial : whole).set(id, "unfinished");
+  if (hasGate(program, required(run.workflow.jobs[id])) && !neverRan(result)) whole.set(id, "gate");
+  if ([...rerun, ...onlyJobs].includes(id)) whole.set(id, "requested");
+  if (hasBegun(run, id)) whole.set(id, "begun before the plan");
+}
+
+function needsWarning({ causes, hasChangedFiles }: JobChanges, result: JobResult): boolean {
+  const isInherited = !neverRan(result) && [result, ...(result.instances ?? [])].some(({ hasWarning }) => hasWarning);
+  return causes.length > 0 || hasChangedFiles || isInherited;
+}
+
+const precedesApprovers = ({ program, run: { workflow } }: Version, id: string): boolean =>
+  Object.entries(workflow.jobs).some(
+    ([later, job]) => hasApprovers(program, job) && dependenciesOf(workflow, later).includes(id),
+  );
+
+function causeInOtherJobs({ whole, partial }: Causes, run: StoredRun, old: StoredRun, id: string): string | undefined {
+  const { workflow } = run;
+  const isReplaced = (other: string) => whole.has(other) || partial.has(other) || !(other in workflow.jobs);
+  if (dependenciesOf(workflow, id).some(isReplaced)) return "dependent";
+
+  const job = required(workflow.jobs[id]);
+  const result = required(old.jobs.get(id));
+  const withOldResults = { ...run, jobs: old.jobs };
+  const isWanted = holds(job.if, runContexts(withOldResults), jobStatus(withOldResults, id, false));
+  if (neverRan(result)) return isWanted ? "condition" : undefined;
+  if (partial.has(id) && !isWanted) return "condition";
+  if (undoersOf(old, id).some(isReplaced)) return "undone";
+
+  const hasFinishedUndoing = undoesOf(job).length > 0 && result.phase === "Succeeded";
+  const cleansUp = (result.ranForStop || isCleanupJob(run, job)) && !hasFinishedUndoing;
+  return cleansUp && Object.keys(workflow.jobs).some(isReplaced) ? "cleanup" : undefined;
+}
+
+/** After a Stop before the plan, a cleanup job can have run, and a Retry can leave a job as it is. */
+function hasBegun({ workflow, jobs, attempts }: StoredRun, id: string): boolean {
+  return jobs.has(id) || [...attempts.keys()].some((other) => [other, ...dependenciesOf(workflow, other)].includes(id));
+}
+
+/** Returns the keys of a matrix's instances if all of its dependencies are kept, or undefined if it is invalid. */
+export function combinationsOf(run: StoredRun, old: StoredRun, id: string): string[] | undefined {
+  const contexts = runContexts({ ...run, jobs: old.jobs });
+  const combinations = tryEvaluate(() => expandMatrix(required(run.workflow.jobs[id]), contexts));
+  return combinations?.map((matrix) => instanceKey(id, matrix));
+}
+
+function hasOtherInstances(run: StoredRun, old: StoredRun, id: string): boolean {
+  const before = old.jobs.get(id)?.instances?.map(({ matrix }) => instanceKey(id, matrix));
+  return before === undefined || !jsonEqual(before, combinationsOf(run, old, id));
+}
+
+/** Returns the successful instances that the new matrix still has. */
+export function validInstances(run: StoredRun, old: StoredRun, id: string): JobResult[] {
+  return (old.jobs.get(id)?.instances ?? []).filter(
+    (instance, index) =>
+      conclusionOf(instance) === "success" &&
+      combinationsOf(run, old, id)?.includes(instanceKey(id, instance.matrix)) &&
+      !usesChangedStrategy({ ...run, jobs: old.jobs }, id, index),
+  );
+}
