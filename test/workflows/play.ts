@@ -88,7 +88,7 @@ async function playRun(
 }
 
 /** Admission rejects an impossible request with one of these fields. Without admission, the run fails. */
-const requestFields = /spec\.(reuse|onlyJobs)/;
+const requestFields = /spec\.(reuse|onlyJobs|trial)/;
 
 function outcomeOf(status: WorkflowRunStatus, executions: readonly string[]): AttemptOutcome {
   const { reason, message = "", reuse } = status;
