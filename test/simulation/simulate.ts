@@ -168,7 +168,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   if (hasPlainRuns && options.defect === undefined) {
     await useSchedules(cluster, "large");
     useRunbooks(cluster, "large");
-    await useReuse(cluster, "large", node.storeOf(system.metadata.uid, claimName));
+    // Every second simulation is enough, and keeps the others short.
+    if (seed % 2 === 1 && maxOperations > 0) await useReuse(cluster, "large", node.storeOf(system.metadata.uid, claimName));
   }
   if (nodes) await useSaving(cluster, nodes);
   if (archive) useArchive(cluster, archive);

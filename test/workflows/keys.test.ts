@@ -84,7 +84,9 @@ function* keysOf(schema: Schema, path: string, values: readonly unknown[]): Gene
 test("every key of the schemas is either generated or listed as not generated", () => {
   const options = { name: "flow", runtimes: ["bash"], approvers: true, sources: true, git: true };
   // Continuations take longer to generate, and have only a few additional keys.
-  const scenarios = Array.from({ length: 300 }, (_, seed) => generateScenario(seed, { ...options, continuations: seed < 60 }));
+  const scenarios = Array.from({ length: 300 }, (_, seed) =>
+    generateScenario(seed, { ...options, continuations: seed < 60 }),
+  );
   const runs = scenarios.flatMap((scenario) => runsOf(scenario));
   const programs = runs.map(({ program }) => program);
   const requests = runs

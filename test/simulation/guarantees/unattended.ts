@@ -19,6 +19,8 @@ export function unreportedResults(cluster: SimulatedCluster): string[] {
   return cluster.objects(workflowRuns).flatMap(({ metadata, spec, status }) => {
     const workflow = cluster.object(workflows, spec.workflowRef?.name ?? "");
     if (workflow === undefined || metadata.ownerReferences || !hasEnded(status?.phase)) return [];
+    // A trial does not count as a result of its Workflow.
+    if (spec.trial !== undefined) return [];
     const end = Date.parse(status?.completionTime ?? "");
     if (end < Date.parse(workflow.metadata.creationTimestamp ?? "") + maxSkewMs) return [];
     const { lastRun, lastSuccessTime } = workflow.status ?? {};

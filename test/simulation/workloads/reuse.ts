@@ -90,8 +90,9 @@ export async function useReuse(cluster: SimulatedCluster, runtime: string, store
     const program = await edit(earlier);
     const { name, uid } = earlier.metadata;
     const anyJob = () => [random.pick(Object.keys(workflowOf(program).jobs))];
-    const choice = random.weighted({ none: 6, rerun: 2, keep: 2, only: 1 });
-    const isTrial = choice === "only" || random.chance(earlier.spec.trial ? 0.6 : 0.15);
+    const hasFailed = earlier.status?.phase === "Failed";
+    const choice = random.weighted({ none: hasFailed ? 6 : 2, rerun: 3, keep: 1, only: 1 });
+    const isTrial = choice === "only" || random.chance(earlier.spec.trial ? 0.8 : 0.1);
 
     const spec: WorkflowRunSpec = {
       ...program.run,
@@ -104,11 +105,14 @@ export async function useReuse(cluster: SimulatedCluster, runtime: string, store
       ...(isTrial && { trial: {} }),
     };
     await user.create(workflowRuns, { metadata: { name: user.name("continued") }, spec });
-    if (random.chance(0.3)) cluster.clock.after(random.withMean(600), () => void user.delete(workflowRuns, name));
+    if (random.chance(0.2)) cluster.clock.after(random.withMean(1500), () => void user.delete(workflowRuns, name));
   }
 
   function act(): Promise<void> {
-    if (finished.length > 0 && random.chance(0.85)) return reuse(random.pick(finished.slice(-3)));
+    const exists = ({ metadata: { name, uid } }: WorkflowRun) =>
+      cluster.object(workflowRuns, name) !== undefined || cluster.archive?.records.has(uid);
+    const candidates = random.chance(0.9) ? finished.filter(exists) : finished;
+    if (candidates.length > 0 && random.chance(0.85)) return reuse(random.pick(candidates.slice(-4)));
 
     const isBusy = cluster
       .objects(workflowRuns)
