@@ -10,6 +10,8 @@ export interface NeededArtifact {
   /** The consumer gathers the artifact from the instances that have it, or may be skipped again. */
   readonly isOptional: boolean;
   readonly isProducerSkipped: boolean;
+  /** The consumer searches a called run that belongs to an earlier run, so it would find nothing. */
+  readonly isOfAdoptedCall?: boolean;
   readonly hasReopenedInstances: boolean;
   /** The number of kept jobs and instances that have produced the artifact. */
   readonly produced: number;
@@ -26,6 +28,8 @@ export function findMissingArtifact({ neededArtifacts }: NeededArtifacts): strin
   const missing = neededArtifacts.find(whyMissing);
   if (missing === undefined) return undefined;
   const { part, consumer, name, producer } = missing;
+  if (missing.isOfAdoptedCall)
+    return `job "${consumer}" can download the artifacts of the Workflow that job "${producer}" calls, but that call was adopted from an earlier run; retry job "${producer}" too`;
   return `${part} of job "${consumer}" needs artifact "${name}" from job "${producer}", ${whyMissing(missing)}`;
 }
 

@@ -2,6 +2,7 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { NeededArtifact } from "#machines/workflow-action/needed-artifacts.ts";
+import { artifactUses } from "../artifacts/artifact-uses.ts";
 import { isFromJob } from "../compile/references.ts";
 import { artifactsUsedBy, type JobPlan, type WorkflowPlan } from "../plan.ts";
 import { memberOf } from "../values/values.ts";
@@ -25,8 +26,7 @@ export function* neededArtifacts(
       const name = source.name.text;
       const rerun = set.get(producer);
       if (rerun === "all") continue;
-      const keptInstances = rerun?.flatMap(({ from, runs }) => (from === undefined || runs ? [] : [from]));
-      const keptIds = keptInstances ?? [producer, ...instanceKeys(jobs, producer)];
+      const keptIds = keptIdsOf(producer, jobs, set);
       const refs = keptIds.flatMap((id) => memberOf(memberOf(jobs, id)?.artifacts, name) ?? []);
       // The Runs of a called Workflow or an adopted job belong to another WorkflowRun. The status keeps the artifacts.
       const isAdopted = keptIds.some((id) => memberOf(jobs, id)?.origin !== undefined);
@@ -43,7 +43,43 @@ export function* neededArtifacts(
         deleted: refs.filter((ref) => holders?.has(producingRunUid(ref)) === false).length,
       };
     }
+    yield* neededFromAdoptedCalls(job, jobs, set);
   }
+}
+
+/** Returns the IDs under which the status keeps a job or some of its instances. */
+function keptIdsOf(id: string, jobs: Jobs, set: RetrySet): string[] {
+  const rerun = set.get(id);
+  if (rerun === "all") return [];
+
+  const keptInstances = rerun?.flatMap(({ from, runs }) => (from === undefined || runs ? [] : [from]));
+  return keptInstances ?? [id, ...instanceKeys(jobs, id)];
+}
+
+/** `actions/download-artifact` searches the called runs of its own run, and an earlier run owns an adopted call. */
+function neededFromAdoptedCalls(job: JobPlan, jobs: Jobs, set: RetrySet): NeededArtifact[] {
+  const isAdoptedCall = (id: string): boolean => {
+    const status = memberOf(jobs, id);
+    return status?.origin !== undefined && status.workflowRunName !== undefined;
+  };
+  const canRun = memberOf(jobs, job.id)?.reason !== "LeftOut";
+
+  return artifactUses(job)
+    .filter(
+      ({ producer, seesCalledRuns }) => canRun && seesCalledRuns && keptIdsOf(producer, jobs, set).some(isAdoptedCall),
+    )
+    .map(({ producer }) => ({
+      name: "*",
+      consumer: job.id,
+      part: "actions/download-artifact",
+      producer,
+      isOptional: false,
+      isProducerSkipped: false,
+      isOfAdoptedCall: true,
+      hasReopenedInstances: false,
+      produced: 0,
+      deleted: 0,
+    }));
 }
 
 /** Whether a condition, or a kept dependency that did not pass, can skip a skipped job again. */

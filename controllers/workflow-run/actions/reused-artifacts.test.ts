@@ -61,6 +61,25 @@ test.each<[string, StepSpec, string | undefined]>([
   expect(previewRetry(run, {}, now).reason).toBe(reason);
 });
 
+test("a Retry is rejected if a job could silently miss the artifacts of an adopted call", () => {
+  const origin = { name: "earlier", uid: "earlier" };
+  const call: JobStatus = { phase: "Succeeded", workflowRunName: "earlier-build", origin };
+  const preview = (deploy: JobStatus, step: StepSpec, retry = {}) => {
+    const jobs = { build: job(), test: job(), deploy: job(["build", "test"], step) };
+    return previewRetry(target(jobs, { build: call, test: failed, deploy }), retry, now);
+  };
+
+  expect(preview(failed, action({}))).toMatchObject({
+    reason: "ArtifactMissing",
+    message:
+      'job "deploy" can download the artifacts of the Workflow that job "build" calls, but that call was adopted from an earlier run; retry job "build" too',
+  });
+  const everyJob = { restartSuccessful: true, nodeFieldSelector: "type=Job" };
+  expect(preview(failed, action({}), everyJob).reason).toBeUndefined();
+  expect(preview(failed, { run: "true" }).reason).toBeUndefined();
+  expect(preview({ phase: "Skipped", reason: "LeftOut" }, action({})).reason).toBeUndefined();
+});
+
 test("a Skip is rejected if a dependent job needs an expired artifact", () => {
   const jobs = { build: job(), test: job(), deploy: job(["build", "test"], downloading("jobs.build.artifacts.old")) };
   const run = target(jobs, {

@@ -1,6 +1,7 @@
 /**
  * Combines the features of jobs that the reference interpreter does not have: GitHub workflows, services, the results of
- * a Batch, artifact inputs and inline jobs. The job `build` has succeeded, and `use` has failed in its second step.
+ * a Batch, artifact inputs, inline jobs and adopted calls. The job `build` has succeeded, and `use` has failed in its
+ * second step.
  */
 import { expect } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
@@ -18,7 +19,7 @@ import { artifact } from "../samples/samples.ts";
 const now = Date.UTC(2030, 0, 1);
 
 const dimensions = {
-  kind: ["github", "plain", "batch", "inline"],
+  kind: ["github", "plain", "batch", "inline", "adopted call"],
   /** Which of the artifacts of `build` the job `use` may download. */
   download: ["nothing", "dist", "other", "anything"],
   /** What prevents a Retry from the failed step. */
@@ -45,8 +46,13 @@ function expectedResult({ kind, download, obstacle, artifact }: Features, reques
   // Any step of a GitHub job can read the inputs. Otherwise, the job `build` uses them.
   if (request === "other inputs") return kind === "inline" ? "InvalidInputs" : ["build", "use"];
 
+  // The action cannot search an adopted call, but the status keeps the artifacts that the call has returned.
+  const isAdopted = kind === "adopted call";
+  if (isAdopted && ["other", "anything"].includes(download)) return "ArtifactMissing";
+
   // Only the key `artifacts` names a producer, and the results of a Batch are kept as long as the Batch.
-  if (download === "dist" && kind !== "github" && artifact === "without its Run") return "ArtifactMissing";
+  if (download === "dist" && kind !== "github" && !isAdopted && artifact === "without its Run")
+    return "ArtifactMissing";
   if (["dist", "anything"].includes(download) && kind !== "batch" && artifact === "expired") return "ArtifactExpired";
 
   const isIgnored = obstacle === "later step" && request === "ignore cleanup" && kind !== "github";
@@ -112,6 +118,13 @@ function githubWorkflow({ download, obstacle }: Features): WorkflowSpec {
   };
 }
 
+const calledWorkflow: WorkflowSpec = {
+  inputs: { text: { default: "red" } },
+  outputs: { dist: { from: "jobs.pack.artifacts.dist" } },
+  jobs: { pack: { "runs-on": "bash", steps: [{ run: "true" }] } },
+};
+const adoptedCall = { workflowRunName: "earlier-build", origin: { name: "earlier", uid: "earlier" } };
+
 function plainWorkflow({ kind, download, obstacle }: Features): WorkflowSpec {
   const first = {
     nothing: { uses: "actions/upload-artifact@v4", with: { path: "dist" } },
@@ -136,7 +149,8 @@ function plainWorkflow({ kind, download, obstacle }: Features): WorkflowSpec {
     batch: { batch: { run: "true", items: "${{ inputs.text }}", artifacts: true } },
     inline: { steps: [{ run: "true" }] },
   };
-  const jobs = { build: { "runs-on": "bash", ...builds[kind] }, use };
+  const call = { uses: "called", with: { text: "${{ inputs.text }}" } };
+  const jobs = { build: kind === "adopted call" ? call : { "runs-on": "bash", ...builds[kind] }, use };
   const inputs = { text: { default: "red" }, file: { type: "artifact" } } as const;
   return kind === "inline" ? { jobs } : { "run-name": runName, inputs, jobs };
 }
@@ -153,7 +167,8 @@ function stepStatuses({ kind, obstacle }: Features): StepStatus[] {
 function targetOf(features: Features): ActionTarget {
   const { kind } = features;
   const workflow = kind === "github" ? githubWorkflow(features) : plainWorkflow(features);
-  const compiled = compileWorkflow(workflow);
+  const templates = { workflow: () => calledWorkflow, action: () => undefined };
+  const compiled = compileWorkflow(workflow, { path: "spec", templates });
   const plan = compiled.ok ? compiled.plan : expect.unreachable(JSON.stringify(compiled.errors));
 
   const name = kind === "batch" ? "results.jsonl" : "dist";
@@ -172,7 +187,7 @@ function targetOf(features: Features): ActionTarget {
       completionTime: timestamp(now - 1000),
       ...(kind === "github" && { trigger: { event: "earlier" } }),
       jobs: {
-        build: { phase: "Succeeded", artifacts: { [name]: ref } },
+        build: { phase: "Succeeded", artifacts: { [name]: ref }, ...(kind === "adopted call" && adoptedCall) },
         use: { phase: "Failed", steps: stepStatuses(features) },
       },
     },

@@ -75,7 +75,8 @@ export function judge(run: FinishedRun, objects: StoredObjects, { retry = {}, sk
 
   const attempt = nextAttempt(old, next, objects);
   const lostArtifacts = lostArtifactsOf(program, attempt, objects);
-  const reasons = lacksRun(attempt) ? ["ArtifactMissing"] : lostArtifacts.length > 0 ? ["ArtifactExpired"] : [];
+  const isMissing = lacksRun(attempt) || searchesAdoptedCall(program, attempt);
+  const reasons = isMissing ? ["ArtifactMissing"] : lostArtifacts.length > 0 ? ["ArtifactExpired"] : [];
   return {
     reasons: [...reasons, ...(continuesBesideSession(attempt) ? ["CannotContinueJob"] : [])],
     attempt,
@@ -151,6 +152,16 @@ function lacksRun(attempt: NextAttempt): boolean {
         .filter(({ job, fate }) => job === producer && fate === "kept")
         .some(({ objects }) => objects?.artifacts.some((each) => each.name === name && each.isRunDeleted));
     });
+}
+
+/** Reports whether a reopened job uses `actions/download-artifact` after a kept call that was adopted. */
+function searchesAdoptedCall(program: Program, attempt: NextAttempt): boolean {
+  const adopted = attempt.jobs
+    .filter(({ fate, objects }) => fate === "kept" && objects?.status.origin && objects.status.workflowRunName)
+    .map(({ job }) => job);
+  return reopenedJobs(attempt)
+    .flatMap(([id, spec]) => neededDownloads(program, attempt.old, id, spec))
+    .some(({ producer, seesCalledRuns }) => seesCalledRuns && adopted.includes(producer));
 }
 
 type Artifacts = JobObjects["artifacts"];
