@@ -37,6 +37,30 @@ export const scenarios: Scenarios = {
     await expect(client.submitWorkflow(workflow, { keep: ["load"] })).rejects.toThrow("require reuse");
   },
 
+  async "the log of a run includes its adopted jobs and calls"({ client, admin, runtime, unique, usesGateway }) {
+    const [workflow, checks] = [unique("sales"), unique("checks")];
+    const job = (run: string) => ({ "runs-on": runtime, steps: [{ name: "main", run }] });
+    await store(admin, checks, { jobs: { lint: job("echo linted") } });
+    await store(admin, workflow, {
+      jobs: {
+        load: job("echo loaded"),
+        verify: { uses: checks },
+        report: { ...job("exit 3"), needs: ["load", "verify"] },
+      },
+    });
+    const { name } = await client.runWorkflow(workflow);
+    const continued = await client.runWorkflow(workflow, { reuse: name });
+    expect(continued.jobs).toMatchObject({ load: { keptFrom: name }, verify: { keptFrom: name } });
+
+    const lines = Array.fromAsync(client.workflowRunLogs(continued.name));
+    if (usesGateway) await expect(lines).rejects.toMatchObject({ name: "NoClusterError" });
+    else
+      expect((await lines).filter(({ stream }) => stream === "stdout")).toMatchObject([
+        { step: ["load", "main"], message: "loaded" },
+        { step: ["verify", "lint", "main"], message: "linted" },
+      ]);
+  },
+
   async "a failed job is skipped with a supplied output"({ client, admin, runtime, unique }) {
     const workflow = unique("migrate");
     await store(admin, workflow, {

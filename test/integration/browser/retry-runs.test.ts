@@ -146,8 +146,11 @@ test("a failed run continues with the deployed fix, and the new run shows what i
   const { cluster } = fixture;
   const jobs = (script: string) => ({
     load: job([], { name: "copy", run: "echo copied the rows" }),
-    report: job(["load"], { name: "render", run: script }),
+    verify: { uses: "checks", needs: ["load"] },
+    report: job(["verify"], { name: "render", run: script }),
   });
+  const checks = { jobs: { lint: job([], { name: "lint", run: "echo the rows are valid" }) } };
+  await cluster.create(workflows, { metadata: { name: "checks", namespace }, spec: checks });
   await cluster.create(workflows, { metadata: { name: "orders", namespace }, spec: { jobs: jobs("exit 3") } });
   await fail("orders-1", 6, "orders");
   await cluster.client.of(workflows).patch({ name: "orders", namespace }, { spec: { jobs: jobs("true") } });
@@ -161,17 +164,25 @@ test("a failed run continues with the deployed fix, and the new run shows what i
   await page.getByRole("dialog").getByRole("button", { name: label }).click();
 
   const decisions = () => page.getByRole("region", { name: "Plan" }).getByRole("listitem").allTextContents();
-  await expect.poll(decisions).toEqual(["Keep load it succeeded in orders-1", "Run report it failed in orders-1"]);
+  await expect
+    .poll(decisions)
+    .toEqual([
+      "Keep load it succeeded in orders-1",
+      "Keep verify it succeeded in orders-1",
+      "Run report it failed in orders-1",
+    ]);
   const name = new URL(page.url()).pathname.split("/").at(-1) ?? "";
   expect(await cluster.workflowFinished(name)).toMatchObject({
     spec: { scheduledTime: "2026-03-06T12:00:00Z" },
     status: { phase: "Succeeded" },
   });
 
-  await page
-    .getByRole("navigation", { name: "Jobs" })
-    .getByRole("link", { name: /load.*kept/ })
-    .click();
+  // The called run belongs to the earlier run.
+  const sidebar = page.getByRole("navigation", { name: "Jobs" });
+  await sidebar.getByRole("link", { name: /lint/ }).click();
+  await page.getByRole("log").getByText("the rows are valid").waitFor();
+
+  await sidebar.getByRole("link", { name: /load.*kept/ }).click();
   const pane = page.getByRole("region", { name: "Job load" });
   await pane.getByText("copied the rows").waitFor();
   await pane.getByRole("link", { name: "orders-1" }).click();
