@@ -37,6 +37,10 @@ test("a root that matches nothing is an error", () => {
   expect(() => scopeOf(tree, ["lamp"], ["lamp/observe.ts#renamed"], [])).toThrow("matches no function or constant");
 });
 
+test("a statechart without a table of observers is an error, because nothing would be measured", () => {
+  expect(() => scopeOf(tree, ["lamp", "door"], [], [])).toThrow('the statechart "door" has no table');
+});
+
 test("a branch must be either executed or listed", () => {
   const branch = (key: string, isExecuted: boolean): Branch => ({
     file: "a.ts",

@@ -26,7 +26,7 @@ export function scopeOf(
   boundaries: readonly string[],
 ): Scope {
   const modules = new Modules(tree);
-  const tables = statecharts.flatMap((name) => observerTables(tree, name)).map(({ file, name }) => `${file}#${name}`);
+  const tables = statecharts.flatMap((name) => tableSelectors(tree, name));
   const reached = new Set([...tables, ...roots].flatMap((selector) => modules.select(selector)));
   const reachedBoundaries = new Set<string>();
 
@@ -39,6 +39,12 @@ export function scopeOf(
   }
 
   return { declarations: [...reached], reachedBoundaries };
+}
+
+function tableSelectors(tree: SourceTree, statechart: string): string[] {
+  const tables = observerTables(tree, statechart);
+  if (tables.length === 0) throw new RangeError(`the statechart "${statechart}" has no table of the type Observers`);
+  return tables.map(({ file, name }) => `${file}#${name}`);
 }
 
 interface Module {
