@@ -150,7 +150,6 @@ export const job: MeasuredLifecycle = {
       "inTemplate: template?.expressions ?? []": "Only a Retry passes a template that can be missing.",
     },
     "workflows/values/values.ts": {
-      "runValues: run.status ?? {}": "Jobs advance only after the run's start has been recorded.",
       "limitsOf: dialect?.limits(job, contexts) ?? job.strategy ?? { failFast: true }":
         "Only a matrix and its instances ask for the limits.",
       'instanceStatuses: memberOf(jobs, `${id}.${index}`) ?? { phase: "Waiting" }': listedTogether,

@@ -4,7 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { job, step } from "../arrangements/workflow-fixture.ts";
 import { booleans, namesOf, testCombinations } from "./job-combinations.ts";
-import { ago, cannotStart, compiled, containing, invalid, now, planWith } from "./job-objects.ts";
+import { ago, cannotStart, compiled, containing, invalid, now, owner, planWith } from "./job-objects.ts";
 
 const plain = job([step("a")]);
 const waiting: JobStatus = { phase: "Waiting" };
@@ -69,6 +69,21 @@ testCombinations(
       },
     };
   },
+);
+
+// A run can start, and advance its jobs, in the reconcile that writes its first status.
+testCombinations(
+  "the first attempt of a run, even before the run has a stored status",
+  { isStored: booleans, wanted: [1, 2] },
+  ({ isStored, wanted }) => ({
+    status: waiting,
+    objects: {
+      plan: compiled({ jobs: { build: { ...plain, if: `run.attempt == ${wanted}` } } }),
+      ...(!isStored && { observed: { run: owner } }),
+    },
+    reports: { CANNOT_START: false },
+    leadsTo: wanted === 1 ? "Queued" : "Skipped ConditionNotMet",
+  }),
 );
 
 testCombinations(
