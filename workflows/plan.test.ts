@@ -90,7 +90,6 @@ test("a workflow with every construct becomes a plan", () => {
     timeoutMs: 600_000,
     retry: { attempts: 3, backoffMs: 5000 },
     ancestors: ["list"],
-    dependents: ["ship"],
     strategy: { maxParallel: 2, failFast: false },
   });
   expect(stepOf(job, "go")).toMatchObject({ timeoutMs: 90_000, work: { kind: "run", shell: "bash" } });

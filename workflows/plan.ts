@@ -213,8 +213,6 @@ export interface JobPlan {
   readonly needs: readonly string[];
   /** All jobs that it waits for, directly or indirectly. failure() in its `if` checks these jobs. */
   readonly ancestors: readonly string[];
-  /** The jobs that list it in their needs. */
-  readonly dependents: readonly string[];
   /** The ancestors whose work it reverses. Absent if the author has not specified them. */
   readonly undoes?: readonly string[];
   /** Defaults to success(). */

@@ -19,7 +19,6 @@ const job = (id: string, runsOn: string, artifacts: StepPlan["artifacts"][] = []
   path: `spec.jobs.${id}`,
   needs: [],
   ancestors: [],
-  dependents: [],
   env: new Map(),
   outputs: new Map(),
   continueOnError: false,

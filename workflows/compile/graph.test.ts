@@ -90,7 +90,6 @@ test("an acyclic graph has no error, and the order respects every need", () => {
         for (const [name, needs] of jobs) {
           for (const need of needs) {
             expect(graph.order.indexOf(need)).toBeLessThan(graph.order.indexOf(name));
-            expect(graph.dependents.get(need)).toContain(name);
           }
         }
       },

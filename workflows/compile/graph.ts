@@ -12,8 +12,6 @@ export interface JobGraph {
   readonly order: readonly string[];
   /** Direct needs of each job. */
   readonly needs: ReadonlyMap<string, readonly string[]>;
-  /** For each job, the jobs that list it in their needs. */
-  readonly dependents: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface GraphResult {
@@ -55,7 +53,7 @@ export function buildGraph(jobs: Readonly<Record<string, GraphJob>>, path: strin
   }
   const dependents = new Map<string, string[]>(ids.map((id) => [id, []]));
   for (const [id, direct] of needs) for (const need of direct) dependents.get(need)?.push(id);
-  return { graph: { order: sort(ids, needs, dependents), needs, dependents }, errors };
+  return { graph: { order: sort(ids, needs, dependents), needs }, errors };
 }
 
 function checkNeed(

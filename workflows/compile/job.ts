@@ -51,7 +51,6 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
     path,
     needs,
     ancestors: ancestorsOf(id, graph),
-    dependents: graph.dependents.get(id) ?? [],
     ...(job.undoes && { undoes: job.undoes }),
     ...(job.source && { source: job.source }),
     ...common,

@@ -53,7 +53,7 @@ test("the example of the specification compiles", () => {
   const { order, jobs } = result.plan;
   expect(order).toEqual(["build", "deploy"]);
   expect([...jobs.keys()]).toEqual(order);
-  expect(jobs.get("build")).toMatchObject({ needs: [], dependents: ["deploy"] });
+  expect(jobs.get("build")).toMatchObject({ needs: [] });
   expect(stepsIn(jobs.get("build")).map(({ name }) => name)).toEqual(["checkout", "test", "package"]);
   expect(stepsIn(jobs.get("deploy"))).toMatchObject([
     {

@@ -53,7 +53,6 @@ function sourceJob(fetch: FetchWork, path: string): JobPlan {
     id: sourceJobId,
     needs: [],
     ancestors: [],
-    dependents: [],
     source: "none",
     outputs: compileTexts(outputs, actionScopes([], [step], []).outputs, path).texts,
     timeoutMs: 15 * 60_000,

@@ -134,7 +134,6 @@ function compareJob(runtime: string, isolation: Pick<StepsWork, "isolation">): J
     id: compareJobId,
     needs: [],
     ancestors: [],
-    dependents: [],
     source: "none",
     outputs: new Map(),
     timeoutMs: 5 * 60_000,

@@ -74,8 +74,8 @@ export function* compileGithub(
   for (const [id, at] of ids) {
     const job = spec.jobs[id] ?? {};
     const body = yield* compileJob(job, at, uses, errors);
-    const links = { needs: graph.needs.get(id) ?? [], dependents: graph.dependents.get(id) ?? [] };
-    if (body !== undefined) plans.set(id, { id, path: at, ...links, ancestors: ancestorsOf(id, graph), ...body });
+    const needs = graph.needs.get(id) ?? [];
+    if (body !== undefined) plans.set(id, { id, path: at, needs, ancestors: ancestorsOf(id, graph), ...body });
   }
   const { workflow = {} } = github;
   const at = under(path, "github", "workflow");
@@ -99,7 +99,7 @@ export function* compileGithub(
   return { ok: true, plan: { ...plan, github: githubPlan, runValues } };
 }
 
-type JobBody = Omit<JobPlan, "id" | "path" | "needs" | "ancestors" | "dependents">;
+type JobBody = Omit<JobPlan, "id" | "path" | "needs" | "ancestors">;
 
 function* compileJob(job: JobSpec, path: string, uses: Uses, errors: Errors): Work<JobBody | undefined> {
   const knownFields = [
