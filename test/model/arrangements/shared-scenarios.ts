@@ -12,12 +12,12 @@ import type { CommonJobEvent, QueueEvent } from "#machines/job/start.ts";
 import type { RetryEvent, StepStartEvent } from "#machines/step/start.ts";
 import type { SuspensionEvent } from "#machines/work/cleanup.ts";
 import {
+  adoptions,
   cleanupTurn,
   failedNeed,
   groupRejected,
   invalidIf,
   invalidTurn,
-  adoptions,
   lateCleanupStep,
   needsSeen,
   noSlot,
