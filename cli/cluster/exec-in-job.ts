@@ -69,13 +69,14 @@ export async function execInJob(
 async function findWorkspace(
   owner: WorkflowRun,
   id: string,
-  { phase, steps, workflowRunName, attempt = 1, collision = 0, opened }: JobStatus,
+  { phase, steps, workflowRunName, attempt = 1, collision = 0, opened, origin }: JobStatus,
   { client, namespace }: ClusterContext,
 ): Promise<PersistentWorkspace> {
   const unavailable = (reason: string | undefined, advice: string) =>
     new CliError(`cannot run a command in job "${id}", because ${reason}`, { advice, exitCode: exitCodes.rejected });
   if (workflowRunName !== undefined)
     throw unavailable("it calls a Workflow", `Use the name of its child run, ${workflowRunName}.`);
+  if (origin !== undefined) throw unavailable(`it ran in WorkflowRun ${origin.name}`, "Use the name of that run.");
   if (!hasEnded(phase)) throw unavailable("it has not finished", "Wait for the job, or stop the run.");
   if (steps === undefined) throw unavailable("it has run no steps", "Select another job with --job.");
 

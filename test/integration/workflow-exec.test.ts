@@ -180,3 +180,15 @@ test("a session in a workspace keeps its settings after an agent restart, and ca
   cluster.cluster.node.crash({ name: pod?.metadata.name ?? "", namespace }, "runtimed");
   expect((await session.exec('kill -0 $(cat "$KRUNTIME_WORKSPACE/pid") && pwd')).stdout).toBe("/\n");
 });
+
+test("the error for an adopted job names the run that has its files", async () => {
+  const job = (run: string): JobSpec => ({ "runs-on": "bash", steps: [{ run }] });
+  const jobs = { a: job("true"), b: { ...job("false"), needs: "a" } };
+  await cluster.create(workflowRuns, workflowRun("first", jobs));
+  await cluster.workflowFinished("first");
+  await cluster.create(workflowRuns, { ...named("second"), spec: { jobs, reuse: { name: "first" } } });
+  await cluster.workflowFinished("second");
+
+  const { err } = await exec("second", "true", "--job", "a");
+  expect(err).toContain('cannot run a command in job "a", because it ran in WorkflowRun first');
+});
