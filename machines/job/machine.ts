@@ -183,7 +183,7 @@ export const jobMachine = jobSetup.createMachine({
           meta: { writer: "controller", reason: "Timeout" },
         },
         WORKSPACE_LOST: {
-          guard: "aStepIsWaiting",
+          guard: { type: "laterStepNeedsFiles", params: ({ event }) => event },
           target: "Stopping",
           actions: write(updates.stop, { reason: "WorkspaceLost" }),
           description:

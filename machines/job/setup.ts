@@ -143,8 +143,9 @@ export const jobSetup = setup({
      * A Retry from the failed step has kept steps whose files are in the existing workspace or in the artifact store.
      */
     keptStepsLeftFiles: ({ context }) => !noStepEnded(context.status.steps ?? []),
-    /** A step has yet to start. */
-    aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),
+    /** A step has yet to start that does more than save a cache. */
+    laterStepNeedsFiles: ({ context }, { onlySavesRemain }: FilesLost) =>
+      (context.status.steps ?? []).some(({ phase }) => phase === "Waiting") && !onlySavesRemain,
     /** Only skipped steps have ended, so no files can be lost. */
     noStepEnded: ({ context }) => noStepEnded(context.status.steps ?? []),
     /** The first step is active, so there are no files to lose yet. */

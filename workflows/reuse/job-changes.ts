@@ -13,7 +13,7 @@ import { instanceStatuses, memberOf } from "../values/values.ts";
 import type { SourceChanges } from "./compare-job.ts";
 import type { CompiledRun } from "./compiled-run.ts";
 import { firstNamedFile } from "./named-files.ts";
-import { type WrittenJob, writtenJob, writtenMatrix, writtenWorkflows } from "./written-job.ts";
+import { decisiveLimits, type WrittenJob, writtenJob, writtenMatrix, writtenWorkflows } from "./written-job.ts";
 
 /** The two runs, and the difference between their sources. */
 export interface RunPair {
@@ -77,7 +77,14 @@ function definitionChanges(job: JobPlan, after: WrittenJob, { current, earlier }
   if (edits.length > 0) return edits;
 
   const earlierLimits = limitsReadBy(earlier.plan.jobs.get(job.id) ?? job);
-  return ifDifferent("strategy.max-parallel or strategy.fail-fast", earlierLimits, limitsReadBy(job));
+  return [
+    ...ifDifferent("strategy.max-parallel or strategy.fail-fast", earlierLimits, limitsReadBy(job)),
+    ...ifDifferent(
+      "a limit of work with continue-on-error",
+      decisiveLimits(earlier.definition, job.id, called),
+      decisiveLimits(current.definition, job.id, called),
+    ),
+  ];
 }
 
 /** The limits of a matrix affect a result only if an expression reads them. */

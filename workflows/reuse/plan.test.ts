@@ -125,6 +125,14 @@ describe("a change that --keep overrides", () => {
       "the repository of the Workflow that it calls may have changed",
       "the repository of the Workflow that it calls",
     ],
+    "the timeout of a step that may fail": [
+      {
+        both: { train: usingAction, action: { steps: [{ run: "a", "continue-on-error": true, timeout: "1m" }] } },
+        after: { action: { steps: [{ run: "a", "continue-on-error": true, timeout: "1h" }] } },
+      },
+      "a limit of work with continue-on-error has changed",
+      "a limit of work with continue-on-error",
+    ],
     "the workflow's env": [
       { after: { env: { MODE: "fast" } } },
       "the workflow's env, defaults or install has changed",

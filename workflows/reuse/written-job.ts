@@ -52,6 +52,21 @@ export function writtenWorkflows({ templates }: Definition, names: Iterable<stri
   });
 }
 
+/**
+ * Returns the limits in a job and in the Workflows that it calls, if any part has `continue-on-error`. Other limits
+ * could then turn a tolerated failure into a success.
+ */
+export function decisiveLimits({ spec, templates }: Definition, id: string, called: readonly string[]): unknown {
+  const calledJobs = called.flatMap((name) => Object.values(templates.workflow(name)?.jobs ?? {}));
+  const jobs = [memberOf(spec.jobs, id) ?? {}, ...calledJobs];
+  const steps = jobs.flatMap((job) => job.steps ?? []);
+  const nestedSteps = steps.flatMap(({ uses }) => (uses === undefined ? [] : (templates.action(uses)?.steps ?? [])));
+
+  const parts = [...jobs, ...steps, ...nestedSteps];
+  if (!parts.some((part) => part["continue-on-error"])) return undefined;
+  return [parts.map((part) => limitKeys.map((key) => part[key])), jobs.map(({ resources }) => resources)];
+}
+
 function inheritedBy({ source: share }: JobSpec, spec: WorkflowSpec): unknown {
   const source = share === "none" ? undefined : spec.source;
   return {

@@ -191,5 +191,5 @@ function wasUsed(context: JobContext, step: Pick<StepStatus, "phase" | "runName"
 /** Whether the steps that have yet to start only save caches. */
 function onlySavesRemain({ job }: JobContext, { steps = [] }: JobFields): boolean {
   const waiting = stepsOf(job).filter((_, index) => steps[index]?.phase === "Waiting");
-  return hasStepToStart(steps) && waiting.every(isCacheSave);
+  return waiting.length > 0 && waiting.every(isCacheSave);
 }

@@ -279,7 +279,8 @@ export const jobOracle = deciding(
         return isBetweenSteps(before) && !field(event, "onlySavesRemain")
           ? retriedOrFailed(before, event, "WorkspaceLost")
           : undefined;
-      return stepsOf(before).some(({ phase }) => phase === "Waiting") ? ["Stopping", "WorkspaceLost"] : undefined;
+      const needsFiles = stepsOf(before).some(({ phase }) => phase === "Waiting") && !field(event, "onlySavesRemain");
+      return needsFiles ? ["Stopping", "WorkspaceLost"] : undefined;
     },
   },
   jobRules,

@@ -60,7 +60,7 @@ const samples: Samples<JobMatrixEvent> = {
 
 export const jobMatrixWalk: Walk = {
   samples,
-  minimumPaths: 27,
+  minimumPaths: 33,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobMatrixSnapshot;
     return [value, context.status.continued, context.status.outputs, context.status.former?.length];

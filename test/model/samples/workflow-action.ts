@@ -245,6 +245,6 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
 
 export const workflowActionWalk: Walk = {
   samples: workflowActionSamples,
-  minimumPaths: 23,
+  minimumPaths: 41,
   essence: ({ value, context }) => [value, context.status.reason, context.status.resultingWorkflow !== undefined],
 };

@@ -186,6 +186,22 @@ testCombinations(
   },
 );
 
+testCombinations("lost files at a gate that only a cache follows", { hasLaterStep: booleans }, ({ hasLaterStep }) => {
+  const cache = { id: "cache", uses: "actions/cache@v4", with: { path: "a", key: "a" } };
+  const plan = planWith(job([cache, { name: "gate", suspend: {} }, ...(hasLaterStep ? [step("a")] : [])]));
+  const names = stepsIn(plan).map(({ name }) => name);
+  const gate = names.indexOf("gate");
+  const steps = names.map((name, index) =>
+    index === gate ? { name, phase: "Suspended" as const } : { ...(index < gate ? ended : next), name },
+  );
+  return {
+    status: { ...running, phase: "Suspended", steps },
+    objects: { plan, workspace: "Lost" },
+    reports: { WORKSPACE_LOST: expect.objectContaining({ message: podLost }) },
+    leadsTo: hasLaterStep ? "Stopping WorkspaceLost" : "Suspended",
+  };
+});
+
 const attempt = (number: number) => ({ labels: { [labels.attempt]: String(number) } });
 const saved = { ...bound, save: { ...save, archive } };
 const savedAgain = { ...bound, save: { ...save, archive: archiveOf("again") } };

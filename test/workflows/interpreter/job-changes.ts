@@ -23,15 +23,8 @@ export interface JobChanges {
   readonly hasChangedFiles: boolean;
 }
 
-const notInDefinition = [
-  "timeout",
-  "timeout-minutes",
-  "retry",
-  "resources",
-  "concurrency",
-  "fail-fast",
-  "max-parallel",
-];
+const limitKeys = ["timeout", "timeout-minutes", "retry", "resources"];
+const notInDefinition = [...limitKeys, "concurrency", "fail-fast", "max-parallel"];
 
 const withoutLimits = (part: unknown): unknown =>
   JSON.parse(JSON.stringify(part, (key, value) => (notInDefinition.includes(key) ? undefined : value)));
@@ -57,6 +50,19 @@ function ownPartsOf({ run: { workflow } }: Version, id: string): unknown {
 
 const usedPartsOf = ({ program, run }: Version, id: string): unknown =>
   withoutLimits(usedBy(program, required(run.workflow.jobs[id])));
+
+/** Returns the timeouts, retries and resources of a job in which some part has `continue-on-error`. */
+function decisiveLimitsOf({ program, run }: Version, id: string): unknown {
+  const job = required(run.workflow.jobs[id]);
+  const limits: string[] = [];
+  let isTolerant = false;
+  JSON.stringify([job, usedBy(program, job)], (key, value) => {
+    if (key === "continue-on-error" && value) isTolerant = true;
+    if (limitKeys.includes(key) && value !== undefined) limits.push(JSON.stringify([key, value]));
+    return value;
+  });
+  return isTolerant ? limits.sort() : undefined;
+}
 
 function sourceFilesOf({ workflow: { source }, git }: StoredRun): Record<string, string> | undefined {
   if (source?.git === undefined) return source?.path === undefined ? {} : filesOf(source.path);
@@ -102,6 +108,7 @@ export function changesOf(old: Version, current: Version, id: string, result: Jo
     definition:
       !jsonEqual(ownPartsOf(old, id), ownPartsOf(current, id)) ||
       !jsonEqual(usedPartsOf(old, id), usedPartsOf(current, id)),
+    limits: !jsonEqual(decisiveLimitsOf(old, id), decisiveLimitsOf(current, id)),
     "called branch": !neverRan(result) && callsChangedBranch(old, current, job),
     input: readsChangedInput(own),
     "run name": reads("run.name"),
