@@ -14,6 +14,7 @@ export async function finishEarlierRun(fixture: WorkflowFixture, jobs: Record<st
   await plane.create(workflowRuns, { metadata, spec: { ...spec, suspend: true } });
   await fixture.until(async () => (await plane.find(workflowRuns, reuse.name))?.status?.phase === "Suspended");
 
-  const status = { phase: "Failed", jobs };
-  await plane.client.of(workflowRuns).patch(metadata, { status }, { subresource: "status" });
+  const api = plane.client.of(workflowRuns);
+  const run = await api.get(metadata);
+  await api.update({ ...run, status: { ...run.status, phase: "Failed", jobs } }, "status");
 }

@@ -123,7 +123,11 @@ export function jobScenarios<S extends WorkflowFixture>(
     scenario("a job whose condition is invalid", invalidIf, run({ if: "fromJSON('{')" })),
     scenario("a job that a user skips", skipRequested, run({ if: "fromJSON('{')" })),
     ...adoptions.map((event) => scenario("a job that is adopted", event, run({}, { reuse }))),
-    scenario("a job that waits for the plan", { ...needsSeen, isReusePending: true }, run({}, { reuse })),
+    scenario(
+      "a job that waits for the plan",
+      { ...needsSeen, isReusePending: true },
+      run({ needs: ["first"] }, { reuse }),
+    ),
     scenario("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
     scenario("a job that a filter excludes", { ...trueIf, leftOut: "--matrix" }, from(byFilter), "Waiting", id),
     scenario("a job whose source cannot be fetched", sourceFailed, from(withInvalidRef)),

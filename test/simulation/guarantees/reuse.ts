@@ -127,6 +127,7 @@ function checkNotRepeated(reuse: Reuse, before: JobView): void {
     canBeCleanupJob(spec.if) ||
     isUndone(reuse, id) ||
     changesOf(reuse, before).length > 0 ||
+    hasOtherDecisiveLimits(reuse, before) ||
     (staleness(reuse, before).length > 0 && (precedesApprovers || mayNameChangedFile(workflowRun, spec))) ||
     (before.key !== id && mayRepeatInstance(reuse, before)) ||
     // A run that was stopped before it had a plan can have run its cleanup jobs.
@@ -185,6 +186,13 @@ function changesOf(reuse: Reuse, { id }: JobView): string[] {
     ...(readsChangedInput(reuse, computation) ? ["an input"] : []),
     ...(wasRetried && readsAttempt(cluster, definitionOf(cluster, workflowRun).jobs[id]) ? ["the attempt"] : []),
   ];
+}
+
+/** A new timeout or `retry` can turn a tolerated failure into a success. */
+function hasOtherDecisiveLimits({ cluster, workflowRun, earlier }: Reuse, { id }: JobView): boolean {
+  const [before, after = {}] = [earlier, workflowRun].map((run) => definitionOf(cluster, run).jobs[id]);
+  const isTolerant = JSON.stringify([after, ...templatesOf(cluster, after)]).includes('"continue-on-error"');
+  return isTolerant && !jsonEqual(before, after);
 }
 
 function readsAttempt(cluster: SimulatedCluster, job: JobSpec = {}): boolean {
