@@ -64,7 +64,7 @@ function addOwnCauses({ whole, partial, warned }: Causes, current: Version, earl
 }
 
 function needsWarning({ causes, hasChangedFiles }: JobChanges, result: JobResult): boolean {
-  const isInherited = !neverRan(result) && [result, ...(result.instances ?? [])].some(({ hasWarning }) => hasWarning);
+  const isInherited = [result, ...(result.instances ?? [])].some(({ hasWarning }) => hasWarning);
   return causes.length > 0 || hasChangedFiles || isInherited;
 }
 
