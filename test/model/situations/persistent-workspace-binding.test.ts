@@ -74,7 +74,7 @@ test("persistent-workspace: the real observers show that a workspace binds to a 
     const withSpace = pods.filter(({ freeKibibytes = kibibytes }) => freeKibibytes >= kibibytes);
     const suitable = (isLate ? nominated.slice(0, 1) : withSpace).filter((pod) => pod.version >= version);
     const binds = suitable.length > 0 && (!areOutdated || ageMs >= 120_000);
-    const pod = expect.toBeOneOf(suitable.map(({ name }) => name));
+    const pod = expect.stringMatching(suitable.map(({ name }) => name).join("|"));
     const finalizer = finalizers.includes(workspaceFinalizer);
 
     function wait() {
