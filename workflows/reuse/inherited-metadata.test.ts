@@ -41,6 +41,16 @@ test("a run joins the schedule only when it has a plan, and a trial never does",
   expect(labelsOf(planned({ trial: {} }))).toEqual([]);
 });
 
+test("a run that replaces an input of the schedule does not count as the scheduled run", () => {
+  const labelsOf = (given: Record<string, string>) => inheritedMetadata(planned({ inputs: given }), earlier)?.labels;
+
+  expect(labelsOf({ ...inputs, title: "another date" })).toEqual({});
+  expect(labelsOf({ ...inputs, batchSize: "10" })).toEqual({
+    [labels.backfill]: "nightly",
+    [labels.scheduleId]: "nightly",
+  });
+});
+
 test("a run that has inherited everything needs no further change", () => {
   const run = planned({ inputs });
   const metadata = { ...run.metadata, ...inheritedMetadata(run, earlier) };

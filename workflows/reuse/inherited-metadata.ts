@@ -4,6 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { mergeExecs, recordedExecs } from "#api/workflows/exec-records.ts";
 import { isTrial } from "#api/workflows/trials.ts";
+import { stableJson } from "#util/json.ts";
 import { memberOf } from "../values/values.ts";
 
 type Entries = Record<string, string>;
@@ -20,7 +21,7 @@ export function inheritedMetadata(
     inputMarks(annotations.senderText, run, earlier),
     [annotations.execs, execs.length > 0 ? JSON.stringify(execs) : undefined],
   ];
-  const wantedLabels = inheritedLabels(run).map((key): Entry => [key, earlier.metadata.labels?.[key]]);
+  const wantedLabels = inheritedLabels(run, earlier).map((key): Entry => [key, earlier.metadata.labels?.[key]]);
 
   const change = {
     labels: missingFrom(run.metadata.labels, wantedLabels),
@@ -35,12 +36,23 @@ function missingFrom(actual: Readonly<Entries> | undefined, wanted: readonly Ent
   );
 }
 
-function inheritedLabels(run: WorkflowRun): string[] {
+function inheritedLabels(run: WorkflowRun, earlier: WorkflowRun): string[] {
   if (isTrial(run)) return [];
+  if (replacesScheduledInput(run, earlier)) return [labels.workflow];
   // A request whose plan is rejected must not count as a failure of the schedule.
   const ofSchedule = run.status?.reuse?.jobs === undefined ? [] : [labels.schedule, labels.scheduleId];
   // The backfill label cannot wait, because it decides how the run joins its concurrency group.
   return [labels.workflow, labels.backfill, ...ofSchedule];
+}
+
+/** With another value for an input that the schedule has set, such as the date, a run does not do the scheduled work. */
+function replacesScheduledInput({ spec }: WorkflowRun, earlier: WorkflowRun): boolean {
+  const scheduled = earlier.spec.inputs ?? {};
+  // A client can pass a number or a boolean as a string.
+  const text = (value: unknown) => (typeof value === "object" ? stableJson(value) : `${value}`);
+  return Object.entries(spec.inputs ?? {}).some(
+    ([name, value]) => Object.hasOwn(scheduled, name) && text(value) !== text(scheduled[name]),
+  );
 }
 
 /** Extends an annotation whose items begin with the name of an input. An input with another value is the user's own. */

@@ -1,6 +1,7 @@
 /** Finds what has changed for one job since an earlier run. */
 
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { type ExecRecord, recordedExecs } from "#api/workflows/exec-records.ts";
 import { outdatedJobs } from "#api/workflows/reuse.ts";
 import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesInputs, usesRunValue, usesStrategy } from "../inputs/input-use.ts";
@@ -12,7 +13,7 @@ import { calledPlans, withCalledJobs } from "../templates/called-plans.ts";
 import { instanceStatuses, memberOf } from "../values/values.ts";
 import type { SourceChanges } from "./compare-job.ts";
 import type { CompiledRun } from "./compiled-run.ts";
-import { firstNamedFile } from "./named-files.ts";
+import { computedPaths, firstNamedFile } from "./named-files.ts";
 import { decisiveLimits, type WrittenJob, writtenJob, writtenMatrix, writtenWorkflows } from "./written-job.ts";
 
 /** The two runs, and the difference between their sources. */
@@ -46,7 +47,7 @@ export function changesOf(job: JobPlan, pair: RunPair): Change[] {
     ...changedRunValues(job, pair)
       .filter((name) => readsRunValue(current.plan, job, name))
       .map((name) => ({ subject: `run.${name}`, message: `it reads run.${name}, which differs between the runs` })),
-    ...(hasRun ? [...calledChanges(job, pair), ...fileChanges(job, written, pair)] : []),
+    ...(hasRun ? [...calledChanges(job, pair), ...fileChanges(job, written, pair), ...manualEdits(job, pair)] : []),
     ...accepted.map((subject) => ({ subject })),
   ];
 }
@@ -142,6 +143,13 @@ function calledChanges(job: JobPlan, pair: RunPair): Change[] {
   return [{ subject, message: `${subject} may have changed` }];
 }
 
+/** A Retry from the failed step continues with the files that a command may have edited in the job's workspace. */
+function manualEdits({ id }: JobPlan, { earlier: { run } }: RunPair): Change[] {
+  const isEdited = ({ job }: ExecRecord) =>
+    job.split(".")[0] === id && memberOf(run.status?.jobs, job)?.opened?.filesOf !== undefined;
+  return recordedExecs(run).some(isEdited) ? [{ subject: "its workspace by krt workflow exec" }] : [];
+}
+
 function fileChanges(job: JobPlan, written: WrittenJob, { current, earlier, source }: RunPair): Change[] {
   if (!receivesSource(current.plan, job)) return [];
   if (source.unknown !== undefined) return [{ subject: "the source", message: source.unknown }];
@@ -153,8 +161,18 @@ function fileChanges(job: JobPlan, written: WrittenJob, { current, earlier, sour
   const finished = instanceStatuses(earlier.run.status?.jobs, job.id).filter((status) => !hasWorkLeft(status));
   const matrixValues = finished.map(({ matrix }) => matrix);
   const { job: steps, inherited } = written;
+  const contexts = (matrixValues.length > 0 ? matrixValues : [{}]).map((matrix) => ({
+    matrix,
+    inputs: current.inputs,
+  }));
   const named = firstNamedFile(
-    [steps, withoutInstall(inherited), matrixValues, usedInputs.map(([, value]) => value)],
+    [
+      steps,
+      withoutInstall(inherited),
+      matrixValues,
+      usedInputs.map(([, value]) => value),
+      computedPaths(steps, contexts),
+    ],
     source.files,
   );
 

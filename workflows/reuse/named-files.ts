@@ -3,7 +3,7 @@
  * runs into a warning, so this does not follow imports between files.
  */
 
-import { isObject } from "#util/json.ts";
+import { isObject, propertiesOf } from "#util/json.ts";
 
 const pathWord = /[\p{L}\p{N}_.@+/-]+/gu;
 const quotedText = /"([^"\n]+)"|'([^'\n]+)'/g;
@@ -21,6 +21,23 @@ export function firstNamedFile(value: unknown, files: readonly string[]): string
   const names = [...new Set(strings.flatMap((text) => namesIn(text).filter((name) => baseNames.has(baseName(name)))))];
   // The job can change its directory, or put a prefix such as $PWD before the path.
   return files.find((file) => names.some((name) => endsWithPath(name, file) || endsWithPath(file, name)));
+}
+
+const reference = /\$\{\{ *(matrix|inputs)\.([\w.-]+) *\}\}/g;
+const wordWithReference = new RegExp(`(?:[\\p{L}\\p{N}_.@+/-]|${reference.source})+`, "gu");
+const maxComputedWords = 64;
+
+/** Returns words such as `src/${{ matrix.model }}.py` with the values of each context. Other expressions are ignored. */
+export function computedPaths(value: unknown, contexts: readonly object[]): string[] {
+  const words = stringsIn(value).flatMap((text) => (text.includes("${{") ? (text.match(wordWithReference) ?? []) : []));
+  const computed = [...new Set(words)].filter((word) => word.includes("${{") && word.length <= 1024);
+
+  const resolve = (word: string, context: object) =>
+    word.replace(reference, (_, name: string, path: string) => {
+      const found = [name, ...path.split(".")].reduce<unknown>((parent, key) => propertiesOf(parent)[key], context);
+      return typeof found === "string" || typeof found === "number" ? `${found}`.slice(0, 255) : "";
+    });
+  return computed.slice(0, maxComputedWords).flatMap((word) => contexts.map((context) => resolve(word, context)));
 }
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);

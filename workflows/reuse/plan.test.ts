@@ -4,6 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { ReuseSpec } from "#api/kinds/workflow-reuse.ts";
 import type { JobStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import { compareJobId } from "#api/workflows/reuse.ts";
 import { finish } from "#util/work.ts";
 import { chainOf } from "../plan.ts";
@@ -35,6 +36,7 @@ interface Version extends Partial<WorkflowSpec> {
   readonly called?: WorkflowSpec | ((name: string) => WorkflowSpec);
   readonly run?: WorkflowRunSpec;
   readonly status?: Partial<WorkflowRunStatus>;
+  readonly annotations?: Record<string, string>;
 }
 
 interface Case {
@@ -47,11 +49,11 @@ interface Case {
   readonly reuse?: Omit<ReuseSpec, "name">;
 }
 
-function compile(name: string, { train, action, called, run, status, jobs, ...rest }: Version) {
+function compile(name: string, { train, action, called, run, status, annotations = {}, jobs, ...rest }: Version) {
   const pipeline = { train: train ?? job("python train.py"), report: job("python report.py", { needs: "train" }) };
   const spec = { source: { artifact: folder }, ...rest, jobs: { ...pipeline, ...jobs } };
   const templates = { action: () => action, workflow: typeof called === "function" ? called : () => called };
-  const object = { metadata: { name, uid: name }, spec: { workflowRef: { name: "w" }, ...run } };
+  const object = { metadata: { name, uid: name, annotations }, spec: { workflowRef: { name: "w" }, ...run } };
   const compiled = finish(compilingRun({ ...object, status: { phase: "Failed", ...status } }, { spec, templates }));
   return compiled ?? expect.unreachable(`the definition of ${name} is invalid`);
 }
@@ -169,6 +171,20 @@ describe("a change that --keep overrides", () => {
     "a file that the job names": [{ files: ["train.py"] }, "it names train.py, which has changed", "train.py"],
     "a file that an input names": [
       { both: { train: reading("inputs.region"), inputs: region("north.csv") }, files: ["data/north.csv"] },
+      "it names data/north.csv, which has changed",
+      "data/north.csv",
+    ],
+    "a file whose name comes from the matrix": [
+      {
+        both: { train: job("python src/${{ matrix.model }}.py", { strategy: { matrix: { model: ["tree"] } } }) },
+        results: { train: { ...succeeded, instances: 1 }, "train.0": { ...succeeded, matrix: { model: "tree" } } },
+        files: ["src/tree.py"],
+      },
+      "it names src/tree.py, which has changed",
+      "src/tree.py",
+    ],
+    "a file whose name comes from an input": [
+      { both: { train: job("cat data/${{ inputs.region }}.csv"), inputs: region("north") }, files: ["data/north.csv"] },
       "it names data/north.csv, which has changed",
       "data/north.csv",
     ],
@@ -309,6 +325,17 @@ test("a skipped job inherits its warning too", () => {
   });
 });
 
+test("a job that has continued with files that a command could edit is kept with a warning", () => {
+  const record = { time: "2027-01-01T00:00:00Z", job: "train", user: "ann", run: "exec-1", command: "vi train.py" };
+  const before = { annotations: { [annotations.execs]: JSON.stringify([record]) } };
+  const opened = { runAttempt: 2, attempt: 2 };
+  const continued = { train: { ...succeeded, opened: { ...opened, filesOf: { attempt: 1, collision: 0 } } } };
+
+  expect(plan({ before, results: continued })).toMatchObject({ train: `${kept} [its workspace by krt workflow exec]` });
+  expect(plan({ before, results: { train: { ...succeeded, opened } } })).toMatchObject({ train: kept });
+  expect(plan({ results: continued })).toMatchObject({ train: kept });
+});
+
 test("a long list of changes ends with a note that it is incomplete", () => {
   expect(plan({ files: [..."abcdefghi"] })).toMatchObject({ train: `${kept} [a,b,c,d,e,f,g,other files]` });
 });
@@ -424,7 +451,7 @@ test("a selected job runs on the earlier results, and the other jobs are adopted
     train: kept,
     lint: kept,
     plot: "Run: you selected it",
-    report: "LeaveOut: it is not selected, and has no valid result",
+    report: "LeaveOut: it would have to run, but it is not selected",
   });
 });
 

@@ -103,7 +103,7 @@ function decide(job: JobPlan, set: RetrySet, planning: Planning): PlannedJob {
   const { id } = job;
   const rerun = set.get(id);
   if (rerun !== undefined && !isSelected(planning.plan, planning.current.run.spec, id))
-    return { id, decision: "LeaveOut", message: "it is not selected, and has no valid result" };
+    return { id, decision: "LeaveOut", message: "it would have to run, but it is not selected" };
 
   const keepsResult = rerun !== "all" && (rerun?.some(({ runs }) => !runs) ?? true);
   const message = rerun === undefined ? whyKept(job, set, planning) : whyRuns(job, rerun, set, planning);
