@@ -87,8 +87,9 @@ export function withArchiveRules(
   return [own, ...rules.map(({ change: _, ...hooks }) => hooks)];
 }
 
-/** Gives the original status the names of the recreated objects. */
-function renamed(original: WorkflowRunStatus, { restoredFrom, snapshotRef, jobs }: WorkflowRunStatus): object {
+/** Gives the original status the names and the generation of the recreated objects. */
+function renamed(original: WorkflowRunStatus, restored: WorkflowRunStatus): object {
+  const { restoredFrom, snapshotRef, observedGeneration, jobs } = restored;
   const entries = Object.entries(original.jobs ?? {}).map(([id, job]) => {
     const workflowRunName = jobs?.[id]?.workflowRunName;
     return [id, { ...job, ...(workflowRunName && { workflowRunName }) }];
@@ -97,6 +98,7 @@ function renamed(original: WorkflowRunStatus, { restoredFrom, snapshotRef, jobs 
     ...original,
     restoredFrom,
     ...(snapshotRef && { snapshotRef }),
+    ...(observedGeneration && { observedGeneration }),
     ...(jobs && { jobs: Object.fromEntries(entries) }),
   };
 }
