@@ -13,6 +13,7 @@ import { jobsWithSource, neededRuntimes, requireRuntimes } from "../cluster/need
 import { bareName } from "../cluster/object-name.ts";
 import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { backfillReuseAdvice } from "../reuse/command-line.ts";
 import { continuationCommand } from "./continuation.ts";
 import { followRun } from "./follow.ts";
 import { waitUntilUnblocked } from "./forbid.ts";
@@ -31,6 +32,9 @@ interface Work {
   readonly items: readonly BackfillItem[];
   readonly maxActive: number;
 }
+
+/** The times that have not succeeded. A time whose run has failed maps to that run. */
+type Remaining = ReadonlyMap<BackfillItem, WorkflowRun | undefined>;
 
 /** Starts the missing runs of a range of scheduled times, and reports their results. */
 export async function backfill(argument: string, flags: BackfillFlags, cluster: ClusterContext): Promise<ExitCode> {
@@ -56,7 +60,7 @@ export async function backfill(argument: string, flags: BackfillFlags, cluster: 
   await requireRuntimes(needs, new Set(), cluster);
   const work = { entry, items: open, maxActive: maxActiveOf(entry, flags, cluster) };
 
-  function commandFor(remaining: ReadonlySet<BackfillItem>): string {
+  function commandFor(remaining: Remaining): string {
     const from = items.find((item) => remaining.has(item))?.scheduledTime ?? flags.from;
     const to = items.at(-1)?.scheduledTime ?? from;
     return continuationCommand(name, { ...flags, from, to, rerunBefore }, cluster);
@@ -69,6 +73,8 @@ export async function backfill(argument: string, flags: BackfillFlags, cluster: 
   env.out.write(`${open.length - failed.size} succeeded, ${failed.size} failed, ${skipped.length} skipped\n`);
   if (failed.size === 0) return exitCodes.succeeded;
   env.err.write(`After you fix the cause, start new runs for the failed times:\n  ${commandFor(failed)}\n`);
+  const failedRuns = items.flatMap((item) => failed.get(item) ?? []);
+  for (const line of backfillReuseAdvice(failedRuns, cluster)) env.err.write(`${line}\n`);
   return exitCodes.failed;
 }
 
@@ -94,14 +100,14 @@ function mayOverlap({ spec: { concurrencyPolicy = "Allow" }, workflow: { spec } 
 async function runAll(
   { entry, items, maxActive }: Work,
   cluster: ClusterContext,
-  onStop: (remaining: ReadonlySet<BackfillItem>) => void,
-): Promise<ReadonlySet<BackfillItem>> {
+  onStop: (remaining: Remaining) => void,
+): Promise<Remaining> {
   const { env } = cluster;
   const stopped = new AbortController();
   const signal = AbortSignal.any([env.interrupted, stopped.signal]);
   const shared = { ...cluster, ...retrying(cluster, retryTimeoutOf({}), signal), signal };
   const queue = items.values();
-  const remaining = new Set(items);
+  const remaining = new Map<BackfillItem, WorkflowRun | undefined>(items.map((item) => [item, undefined]));
   let finished = 0;
 
   async function work(): Promise<void> {
@@ -117,6 +123,7 @@ async function runAll(
       context.note(`${item.state === "missing" ? "started" : "waiting for"} ${name}`);
       previous = await followRun(name, context);
       if (previous?.status?.phase === "Succeeded") remaining.delete(item);
+      else remaining.set(item, previous);
       const result = await describeEnd(previous, context);
       context.note(`[${++finished}/${items.length}] ${name} ${result}`);
     }

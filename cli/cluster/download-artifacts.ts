@@ -38,7 +38,13 @@ export async function downloadArtifact(
       advice: "Choose another file with --to.",
     });
   }
-  return save(entry, path, flags, cluster);
+
+  const code = await save(entry, path, flags, cluster);
+  if (code === exitCodes.succeeded && entry.ref.type === "Directory" && !flags.unpack && !isArchiveName(path))
+    cluster.env.err.write(
+      `Hint: ${path} is a .tar.gz archive. To get a directory, delete the file and add --unpack.\n`,
+    );
+  return code;
 }
 
 /**
@@ -96,8 +102,10 @@ async function readArtifacts(name: string, cluster: ClusterContext) {
   return { runName: holder.object.metadata.name, entries, requireAvailable };
 }
 
+const isArchiveName = (name: string): boolean => /\.t(ar\.)?gz$/.test(name);
+
 const extensionOf = ({ name, ref }: ArtifactEntry, { unpack }: DownloadFlags): string =>
-  ref.type === "Directory" && !unpack && !/\.t(ar\.)?gz$/.test(name) ? ".tar.gz" : "";
+  ref.type === "Directory" && !unpack && !isArchiveName(name) ? ".tar.gz" : "";
 
 async function save(
   entry: ArtifactEntry,

@@ -1,25 +1,21 @@
 /**
  * `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission.
  */
-import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
+import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { ignoreNotFound } from "#kube/ignore-not-found.ts";
-import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { printable } from "#sdk/text.ts";
 import { formatDuration } from "#util/duration.ts";
-import { isChildOf } from "#workflows/children/meta.ts";
-import { childWorkspaceName, workspaceFacts } from "#workflows/children/workspace.ts";
 import { listOf } from "#workflows/compile/field-error.ts";
 import { CliError } from "../errors.ts";
-import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import type { ExitCode } from "../exit-codes.ts";
 import { type InteractiveFlags, interactionOf, runInteractively } from "../sessions/workspace-shell.ts";
 import type { ClusterContext } from "./context.ts";
 import { readStepSettings } from "./exec-step.ts";
 import { followRun } from "./follow-run.ts";
+import { findWorkspace } from "./job-workspace.ts";
 import { resolveRunName } from "./latest-run.ts";
 
 export interface ExecFlags extends InteractiveFlags {
@@ -63,32 +59,6 @@ export async function execInJob(
     ...(flags.timeout !== undefined && { timeout: formatDuration(flags.timeout) }),
   };
   return followRun(await createRun({ metadata, spec: task }, cluster), cluster);
-}
-
-/** @throws CliError if no command can run in the job's workspace */
-async function findWorkspace(
-  owner: WorkflowRun,
-  id: string,
-  { phase, steps, workflowRunName, attempt = 1, collision = 0, opened, origin }: JobStatus,
-  { client, namespace }: ClusterContext,
-): Promise<PersistentWorkspace> {
-  const unavailable = (reason: string | undefined, advice: string) =>
-    new CliError(`cannot run a command in job "${id}", because ${reason}`, { advice, exitCode: exitCodes.rejected });
-  if (workflowRunName !== undefined)
-    throw unavailable("it calls a Workflow", `Use the name of its child run, ${workflowRunName}.`);
-  if (origin !== undefined) throw unavailable(`it ran in WorkflowRun ${origin.name}`, "Use the name of that run.");
-  if (!hasEnded(phase)) throw unavailable("it has not finished", "Wait for the job, or stop the run.");
-  if (steps === undefined) throw unavailable("it has run no steps", "Select another job with --job.");
-
-  const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
-  const found = await ignoreNotFound(client.of(persistentWorkspaces).get({ name, namespace }));
-  const reason = whyNotReusable(found && isChildOf(found, owner) ? workspaceFacts(found) : undefined);
-  if (found === undefined || reason !== undefined)
-    throw unavailable(
-      reason,
-      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space. To keep files longer, store them as artifacts.",
-    );
-  return found;
 }
 
 function selectJob({ metadata, status }: WorkflowRun, wanted: string | undefined): [string, JobStatus] {

@@ -22,6 +22,7 @@ import { reuseAdvice } from "../reuse/command-line.ts";
 import { planLines } from "../reuse/plan-lines.ts";
 import { differenceLines } from "../summary/differences.ts";
 import type { ClusterContext } from "./context.ts";
+import { debugHint } from "./debug-hint.ts";
 import { clusterError } from "./errors.ts";
 import { type InterruptAction, onInterrupt } from "./interrupt.ts";
 import { isMissing, readLog } from "./run-logs.ts";
@@ -114,6 +115,7 @@ export async function followWorkflowRun(
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (finishedRun.status?.phase === "Succeeded") return exitCodes.succeeded;
   const failures = env.interrupted.aborted ? [] : await readFailureLines(runTree, cluster);
+  if (failures.length > 0) failures.push(...(await debugHint(finishedRun, cluster)));
   // After a Retry, the caller knows whether old code was the cause.
   if (failures.length > 0 && earlier === undefined) failures.push(...reuseAdvice(finishedRun, cluster));
   if (failures.length > 0) out.write(`\n${failures.join("\n")}\n`);

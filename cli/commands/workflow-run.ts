@@ -21,6 +21,7 @@ import { entries, member } from "../manifests/members.ts";
 import type { Plan } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import { checkReuseFlags, type ReuseFlags, withReuseOptions } from "../reuse/flags.ts";
+import { requireJobsOf } from "../reuse/job-flags.ts";
 import { type AddCommand, collectValues, type LabelFlags, labelOption, pairs, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags, GithubFlags, LabelFlags, ReuseFlags {
@@ -110,6 +111,8 @@ async function start(given: string | undefined, flags: Flags, cluster: ClusterCo
 
   // Check first, because a WorkflowRun for a missing Workflow would only fail.
   const found = await client.of(workflows).get({ name: workflow, namespace });
+  requireJobsOf(flags, found.spec);
+
   const requested: WorkflowRunSpec = {
     workflowRef: { name: workflow },
     ...(isTrial && { trial: {} }),

@@ -8,6 +8,7 @@ import { printable } from "#sdk/text.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import type { ClusterContext } from "../cluster/context.ts";
+import { debugHint } from "../cluster/debug-hint.ts";
 import { orderOf } from "../cluster/follow-workflow.ts";
 import { readExecLines } from "../cluster/workflow-execs.ts";
 import { readFailureLines } from "../cluster/workflow-failures.ts";
@@ -83,6 +84,6 @@ export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster
     const paragraph = await read({ run, used }, cluster);
     if (paragraph.length > 0) lines.push("", ...paragraph);
   }
-  const advice = reuseAdvice(run, cluster);
+  const advice = [...(await debugHint(run, cluster)), ...reuseAdvice(run, cluster)];
   return advice.length > 0 ? [...lines, "", ...advice] : lines;
 }

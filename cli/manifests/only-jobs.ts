@@ -1,7 +1,7 @@
 /** Applies `--job` to native workflows. A GitHub workflow selects its jobs when its file is converted. */
 import { withNeededJobs } from "#sdk/definitions/needed-jobs.ts";
-import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
+import { requireJobs } from "../reuse/job-flags.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
 import { type Execution, type Plan, specOf } from "./plan.ts";
@@ -26,7 +26,7 @@ export function withOnlyJobs(plan: Plan, ids: readonly string[] | undefined): Pl
     const spec = specOf(plan, execution);
     return spec === undefined ? ids : entries(member(spec, "jobs")).map(([id]) => id);
   };
-  if (native.length === plan.executions.length) requireJobs(ids, native.flatMap(jobsOf));
+  if (native.length === plan.executions.length) requireJobs({ job: ids }, native.flatMap(jobsOf));
 
   const executions = plan.executions.flatMap((execution): Execution[] => {
     if (execution.kind === "Run" || !native.includes(execution)) return [execution];
@@ -46,10 +46,3 @@ const isGithub = (spec: unknown): boolean => member(spec, "github", "onlyJobs") 
 
 /** Whether a manifest is a GitHub workflow to which `--job` has already been applied. */
 export const isGithubSelection = ({ object }: Manifest): boolean => isGithub(object.spec);
-
-function requireJobs(ids: readonly string[], known: readonly string[]): void {
-  const unknown = ids.find((id) => !known.includes(id));
-  if (unknown === undefined) return;
-  const advice = suggestion(unknown, known) ?? `Available jobs: ${[...new Set(known)].join(", ")}.`;
-  throw new CliError(`--job: the workflow has no job "${unknown}"`, { advice });
-}

@@ -12,6 +12,7 @@ import { CliError } from "../errors.ts";
 import type { SubmitDeps } from "./definitions.ts";
 import { requireUpdatable, runtimesThatResolve } from "./edited-runtimes.ts";
 import type { Manifest } from "./manifest.ts";
+import { member } from "./members.ts";
 import type { Execution, Plan } from "./plan.ts";
 import { ManifestError, type Problem } from "./problem.ts";
 import { causeProblem, isRejection, rejectionProblems } from "./rejection.ts";
@@ -51,6 +52,7 @@ async function validate(run: ValidatedRun, plan: Plan, isTrial: boolean, deps: S
     if (!isTrial) return;
     throw new CliError("this cluster does not support trials", { advice: "Upgrade kruntimes in the cluster." });
   }
+  if (isAboutJobFlags(error, run.manifest)) await deps.checkRun?.({ ...object, spec });
   const edited = runtimesThatResolve(error, plan.definitions, object.metadata.namespace);
   if (edited.length === 0) throw new ManifestError(problemsOf(run, trialDefinitions(spec), error));
   for (const runtime of edited) await requireUpdatable(runtime, isTrial, client);
@@ -65,6 +67,16 @@ async function dryRun(run: WorkflowRun, client: Client): Promise<StatusError | u
     if (error instanceof StatusError) return error;
     throw error;
   }
+}
+
+const jobListFields = ["spec.onlyJobs", "spec.reuse.rerun", "spec.reuse.keep"];
+
+/** Whether the cluster has rejected only lists of jobs that come from flags, so that the file is not the cause. */
+function isAboutJobFlags({ status }: StatusError, { object }: Manifest): boolean {
+  const fields = status.details?.causes?.map(({ field = "" }) => field) ?? [];
+  const isFromFlag = (field: string) =>
+    jobListFields.includes(field) && member(object, ...field.split(".")) === undefined;
+  return fields.length > 0 && fields.every(isFromFlag);
 }
 
 const isPolicyDenial = (error: StatusError | undefined): boolean =>

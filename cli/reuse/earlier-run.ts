@@ -1,9 +1,9 @@
 /** Finds the run that `--reuse` names, and makes a new run continue it. */
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { workflowRuns } from "#api/resources.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
-import { isConflict } from "#kube/transport.ts";
+import { isConflict, isNotFound } from "#kube/transport.ts";
 import { printable } from "#sdk/text.ts";
 import { continuing, readEarlierRun } from "#sdk/workflows/reuse.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -27,9 +27,9 @@ export const workflowOfAlias = (text: string): string | undefined =>
 
 /** Reads a run by its name, its UID in the archive, or an alias. */
 export async function findEarlierRun(text: string, next: NewRun, cluster: ClusterContext): Promise<WorkflowRun> {
-  const { client, namespace, env } = cluster;
+  const { env } = cluster;
   const name = bareName(workflowRuns, text);
-  if (!isLatestAlias(name)) return client.of(workflowRuns).get({ name, namespace });
+  if (!isLatestAlias(name)) return readNamedRun(name, next, cluster);
 
   const workflow = workflowOfAlias(name) ?? next.workflow;
   const recent = await listRecentRuns(workflow, cluster);
@@ -52,6 +52,31 @@ export async function findEarlierRun(text: string, next: NewRun, cluster: Cluste
     run = await readEarlierRun(reuse, cluster);
   }
   return run;
+}
+
+async function readNamedRun(name: string, next: NewRun, { client, namespace }: ClusterContext): Promise<WorkflowRun> {
+  try {
+    return await client.of(workflowRuns).get({ name, namespace });
+  } catch (cause) {
+    if (!isNotFound(cause)) throw cause;
+
+    // The Workflow of a draft is only in the files.
+    const isWorkflow =
+      name === next.workflow ||
+      (await client
+        .of(workflows)
+        .get({ name, namespace })
+        .then(
+          () => true,
+          () => false,
+        ));
+    if (!isWorkflow) throw cause;
+    throw new CliError(`--reuse: "${name}" is a Workflow, not a WorkflowRun`, {
+      advice: `To reuse its latest run, use --reuse ${name}@latest.`,
+      exitCode: exitCodes.rejected,
+      cause,
+    });
+  }
 }
 
 const hasAdoptedNothing = ({ status }: WorkflowRun): boolean => hasEnded(status?.phase) && !status?.reuse?.confirmed;

@@ -8,6 +8,7 @@ import { member } from "../manifests/members.ts";
 import { type Execution, type Plan, templatesOfPlan } from "../manifests/plan.ts";
 import { findEarlierRun, withReuse, workflowOfAlias } from "./earlier-run.ts";
 import type { ReuseFlags } from "./flags.ts";
+import { requireJobsOf } from "./job-flags.ts";
 
 interface Request extends ReuseFlags {
   readonly reuse: string;
@@ -41,6 +42,8 @@ export async function reusingPlan(
     name &&
     (templatesOfPlan(plan, namespace).workflow(name) ??
       (await cluster.client.of(workflows).get({ name, namespace })).spec);
+  requireJobsOf(request, workflow ?? object.spec);
+
   // Files that would be a trial anyway get their mark later, together with the advice on how to deploy them.
   const trial = request.isTrial || isTrial(earlier) ? { trial: {} } : {};
   const { trial: mark, ...spec } = withReuse({ ...trial, ...object.spec }, earlier, workflow, request);

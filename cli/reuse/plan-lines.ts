@@ -1,6 +1,6 @@
 /** Describes the plan of a run that reuses results. */
 import type { PlannedJob, ReuseStatus } from "#api/kinds/workflow-reuse.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { outdatedJobs } from "#api/workflows/reuse.ts";
 import { printable } from "#sdk/text.ts";
 import { listOf } from "#util/list-of.ts";
@@ -21,7 +21,7 @@ export function planLines(run: WorkflowRun, cluster: ClusterContext): string[] {
     `To run ${ids.length === 1 ? "it" : "them"}${when}, use:`,
     `  ${reuseCommandLine(run, cluster, ids)}`,
   ];
-  return describe(reuse, outdated, advice);
+  return describe(reuse, run.spec, outdated, advice);
 }
 
 /** @param spec the run that the command would create */
@@ -33,10 +33,15 @@ export function dryRunLines(reuse: ReuseStatus, { spec }: WorkflowRun): string[]
 
   const removal = removed.length > 0 ? `, and remove ${removed.join(" ")}` : "";
   const advice = `To run ${outdated.length === 1 ? "it" : "them"}, add ${added.join(" ")}${removal}.`;
-  return [...describe(reuse, outdated, [advice]), "", "This was a dry run. No job was started."];
+  return [...describe(reuse, spec, outdated, [advice]), "", "This was a dry run. No job was started."];
 }
 
-function describe(reuse: ReuseStatus, outdated: readonly PlannedJob[], advice: readonly string[]): string[] {
+function describe(
+  reuse: ReuseStatus,
+  { scheduledTime }: WorkflowRunSpec,
+  outdated: readonly PlannedJob[],
+  advice: readonly string[],
+): string[] {
   const { name, jobs = [], changedFiles = [] } = reuse;
   const widthOf = (texts: readonly string[]) => Math.max(...texts.map((text) => text.length));
   const verbWidth = widthOf(jobs.map(({ decision }) => verbs[decision]));
@@ -47,13 +52,25 @@ function describe(reuse: ReuseStatus, outdated: readonly PlannedJob[], advice: r
     ...jobs.map(
       ({ id, decision, message }) => `  ${verbs[decision].padEnd(verbWidth)}  ${id.padEnd(idWidth)}  ${message}`,
     ),
+    ...(scheduledTime === undefined ? [] : [`Scheduled time: ${scheduledTime} (inherited from ${name})`]),
     ...(changedFiles.length > 0 ? [`Changed files: ${listOf(changedFiles, changedFiles.length)}`] : []),
     ...(jobs.every(({ decision }) => decision === "Run") && outdated.length === 0
       ? []
       : ["Secrets and images are not compared."]),
-    ...outdated.map(
-      ({ id, changes = [] }) => `Warning: the result of job ${id} is kept despite changes to ${listOf(changes)}.`,
-    ),
+    ...warnings(outdated),
     ...(outdated.length > 0 ? advice : []),
   ].map(printable);
+}
+
+/** Returns one line for each group of jobs that have the same changes. */
+function warnings(outdated: readonly PlannedJob[]): string[] {
+  const groups = Map.groupBy(outdated, ({ changes = [] }) => JSON.stringify(changes.toSorted()));
+  return [...groups.values()].map((jobs) => {
+    const ids = listOf(
+      jobs.map(({ id }) => id),
+      jobs.length,
+    );
+    const subject = jobs.length === 1 ? `the result of job ${ids} is` : `the results of jobs ${ids} are`;
+    return `Warning: ${subject} kept despite changes to ${listOf(jobs[0]?.changes ?? [])}.`;
+  });
 }

@@ -80,6 +80,15 @@ test("krt unpacks one directory artifact or all of them, and never merges them i
   expect((await download("a/test", "--to", one, "--overwrite")).err).toContain("is not empty");
   expect(await download("notes")).toMatchObject({ code: 2, err: expect.stringContaining("is a file") });
 
+  const pack = (to: string) =>
+    krtInProcess(cluster.cluster.kubeconfig, ["artifact", "download", "packed", "a/test", "--to", to]);
+  expect(await pack(`${one}-packed`)).toEqual({
+    code: 0,
+    out: `${one}-packed\n`,
+    err: `Hint: ${one}-packed is a .tar.gz archive. To get a directory, delete the file and add --unpack.\n`,
+  });
+  expect(await pack(`${one}.tgz`)).toMatchObject({ code: 0, err: "" });
+
   expect((await download("--to", all)).err).toContain('"a/test/log", because another artifact has the path a/test');
   expect((await readdir(all, { recursive: true })).sort()).toEqual(["a", "a/notes", "a/test", "a/test/run"]);
 });

@@ -60,6 +60,18 @@ test("a backfill runs three times at once, and repeats only what has not succeed
   expect(await days(plane)).toEqual(["25", "26", "27", "27", "28", "29", "29", "30"]);
 });
 
+test("a failed backfill offers to reuse its first three failed runs", async () => {
+  const plane = await scheduled({ suspend: true }, { timeout: "1s" });
+  const { err } = await backfill(plane, "--from 2030-03-25 --to 2030-03-29");
+
+  const runs = (await plane.runs()).slice(0, 3);
+  expect(err.trimEnd().split("\n").slice(-5)).toEqual([
+    "New runs repeat every job. To keep the results that are still valid, deploy the fix and use instead:",
+    ...runs.map(({ metadata }) => `  krt workflow run --reuse ${metadata.name} -n default`),
+    "Do the same for 2 more failed runs.",
+  ]);
+});
+
 test("Replace and the history limits leave a backfill's runs alone, and a scheduled success is skipped", async () => {
   const plane = await scheduled(
     { concurrencyPolicy: "Replace", successfulJobsHistoryLimit: 1 },

@@ -65,6 +65,31 @@ test("an author edits a draft until it passes, always with the same command", as
   expect(first).toMatchObject({ code: 1, out: expect.stringContaining(command) });
   expect(await ran()).toEqual(["load", "report"]);
 
+  expect(first.out).toContain(
+    `To debug job report in a shell, use \`krt workflow exec draft-1 -n ${namespace}\`.\nAfter you fix the cause, keep`,
+  );
+
+  const mistakes = {
+    "draft-1 --rerun laod": [2, '--rerun: the workflow has no job "laod"', "Did you mean load?"],
+    "draft-1 --keep laod": [2, '--keep: the workflow has no job "laod"', "Did you mean load?"],
+    "draft-1 --rerun load.1": [2, '--rerun takes a whole job, not the matrix instance "load.1"', "Use --rerun load."],
+    "draft-1 --job load.1": [2, '--job takes a whole job, not the matrix instance "load.1"', "Use --job load."],
+    "draft-1 --rerun load --keep load": [
+      2,
+      '--keep: job "load" is also selected to run',
+      "Remove it from one of the lists.",
+    ],
+    draft: [
+      5,
+      '--reuse: "draft" is a Workflow, not a WorkflowRun',
+      "To reuse its latest run, use --reuse draft@latest.",
+    ],
+  };
+  for (const [flags, [code, message, advice]] of Object.entries(mistakes)) {
+    const result = await krt(`workflow run -f ${file} --reuse ${flags}`);
+    expect(result).toEqual({ code, out: "", err: `krt: ${message}\n     ${advice}\n` });
+  }
+
   const retry = await krt("workflow retry draft-1 --dry-run");
   expect(retry.out).toContain("the trial runs the files that were uploaded earlier");
   expect(retry.out).toContain(command);
@@ -123,6 +148,9 @@ test("an archived run continues with its time and inputs, and never from a trial
   await cluster.until(workflowRuns, "nightly-1", isArchived);
   await krt("workflow delete nightly-1");
   await expect.poll(runNames).not.toContain("nightly-1");
+  const archived = await krt("workflow get nightly-1");
+  expect(archived.out).toContain("After you fix the cause and deploy the fix, keep");
+  expect(archived.out).not.toContain("workflow exec");
   await ran();
   await deploy("true");
 
@@ -135,6 +163,8 @@ test("an archived run continues with its time and inputs, and never from a trial
   const rejections = {
     "nightly --reuse nightly-2": "nightly-2 is a trial",
     "--reuse nightly-1 --rerun lod": '--rerun: the workflow has no job "lod"',
+    "--reuse nightly-1 --keep load.0": "Use --keep load.",
+    "--reuse nightly": "use --reuse nightly@latest",
     "--reuse nightly-1 --rerun load --keep load": '--keep: job "load" is also selected to run',
     "--reuse nightly-1 --set zone=a": "invalid inputs for Workflow nightly",
     "--reuse absent@latest": 'found no runs of Workflow "absent" to reuse',
@@ -143,12 +173,15 @@ test("an archived run continues with its time and inputs, and never from a trial
   };
   for (const [flags, message] of Object.entries(rejections))
     expect((await krt(`workflow run ${flags}`)).err).toContain(message);
+  for (const flags of ["--reuse absent", "nightly --reuse nightly-2", "--reuse nightly-1 --keep report --dry-run"])
+    expect(await krt(`workflow run ${flags}`), flags).toMatchObject({ code: 5 });
   expect(await runNames()).toEqual(before);
 
   expect((await krt("workflow run --reuse nightly@latest --dry-run")).out).toMatch(/keep +load +it succeeded/);
   const continued = await krt("workflow run --reuse nightly@latest --name nightly-3");
   expect(continued).toMatchObject({ code: 0, out: "nightly-3\n" });
   expect(continued.err).toMatch(/Reusing WorkflowRun nightly-1:\n +keep +load/);
+  expect(continued.err).toContain("\nScheduled time: 2026-01-01T00:00:00Z (inherited from nightly-1)\n");
   expect(await cluster.workflowFinished("nightly-3")).toMatchObject({ spec, status: { phase: "Succeeded" } });
   expect(await ran()).toEqual(["report"]);
 

@@ -1,0 +1,25 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { printable } from "#sdk/text.ts";
+import { failuresOf } from "#sdk/workflows/failures.ts";
+import { noneUsed } from "#sdk/workflows/used-runs.ts";
+import { shellArgument } from "#util/shell-quote.ts";
+import type { ClusterContext } from "./context.ts";
+import { findWorkspace } from "./job-workspace.ts";
+import { clusterWords } from "./options.ts";
+
+/** Offers a shell in the first job whose program has failed, if the job still has its files. */
+export async function debugHint(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
+  const { phase, jobs = {} } = run.status ?? {};
+  const [id = ""] = failuresOf(run, noneUsed).find(({ log }) => log !== undefined)?.jobs ?? [];
+  const job = jobs[id];
+  if (phase !== "Failed" || job?.phase !== "Failed") return [];
+
+  const workspace = await findWorkspace(run, id, job, cluster).catch(() => undefined);
+  if (workspace === undefined) return [];
+
+  const { env, flags = {}, namespace } = cluster;
+  const failed = Object.values(jobs).filter((each) => each.phase === "Failed" && each.instances === undefined);
+  const words = [run.metadata.name, ...(failed.length > 1 ? ["--job", id] : []), ...clusterWords(flags, namespace)];
+  const command = `${env.invokedAs} workflow exec ${words.map(shellArgument).join(" ")}`;
+  return [printable(`To debug job ${id} in a shell, use \`${command}\`.`)];
+}

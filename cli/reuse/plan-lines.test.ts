@@ -1,0 +1,16 @@
+import { expect, test } from "vitest";
+import type { PlannedJob } from "#api/kinds/workflow-reuse.ts";
+import { aWorkflowRun } from "../testing/objects.ts";
+import { dryRunLines } from "./plan-lines.ts";
+
+const kept = (id: string, ...changes: string[]): PlannedJob => ({ id, decision: "Keep", message: "", changes });
+
+test("kept jobs that have the same changes share one warning", () => {
+  const jobs = [kept("load", "a.py", "b.py"), kept("train", "a.py"), kept("score", "b.py", "a.py")];
+  const lines = dryRunLines({ name: "first", uid: "1", attempt: 1, jobs }, aWorkflowRun("second", {}, "Running"));
+
+  expect(lines.filter((line) => line.startsWith("Warning"))).toEqual([
+    "Warning: the results of jobs load and score are kept despite changes to a.py and b.py.",
+    "Warning: the result of job train is kept despite changes to a.py.",
+  ]);
+});
