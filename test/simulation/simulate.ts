@@ -103,6 +103,9 @@ const pollIntervalMs = 5000;
 /** If this many timers fire at one instant, time is considered stuck. */
 const maxTimersAtOnce = 20_000;
 
+/** Every second simulation is enough, and keeps the others short. */
+const reusesRuns = ({ seed, maxOperations }: SimulationOptions): boolean => seed % 2 === 1 && maxOperations !== 0;
+
 /** Runs one simulation. Faults are injected at first and then stop, after which everything must settle. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const { seed, without = new Set(), maxOperations = Number.POSITIVE_INFINITY, defect = {} } = options;
@@ -168,8 +171,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   if (hasPlainRuns && options.defect === undefined) {
     await useSchedules(cluster, "large");
     useRunbooks(cluster, "large");
-    // Every second simulation is enough, and keeps the others short.
-    if (seed % 2 === 1 && maxOperations > 0) await useReuse(cluster, "large", node.storeOf(system.metadata.uid, claimName));
+    if (reusesRuns(options)) await useReuse(cluster, "large", node.storeOf(system.metadata.uid, claimName));
   }
   if (nodes) await useSaving(cluster, nodes);
   if (archive) useArchive(cluster, archive);
