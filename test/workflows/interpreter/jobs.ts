@@ -65,6 +65,7 @@ export function* runWorkflow(state: RunState, prepare?: (run: RunState) => Task<
     // A run of selected jobs need not have all outputs.
     ...(prepare && run.program.run.onlyJobs && { phase }),
     isFinal,
+    failedByReplacement: failed.length > 0 && failed.every((job) => job.isReplaced || job.failedByReplacement),
   };
 }
 
@@ -133,7 +134,7 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     const result = yield* runInstance({ ...whole, key, contexts, isCancelled, isHeld, limits });
     const isFailFastVictim = failedFast && !result.isReplaced && ["Cancelled", "Skipped"].includes(result.phase);
     if (isHeld()) run.applied.add("matrix: fail-fast");
-    const isFailure = conclusionOf(result) === "failure" && !result.isReplaced;
+    const isFailure = conclusionOf(result) === "failure" && !result.isReplaced && !result.failedByReplacement;
     hasFailed ||= isFailure;
     if (failsFast && isFailure) {
       // Instances that run side by side can fail together, before fail-fast has cancelled any of them.

@@ -58,6 +58,8 @@ export interface JobResult extends Result {
   readonly isReplaced?: boolean;
   /** The replacement came before any other request to stop. */
   readonly isSuperseded?: boolean;
+  /** The called Workflow failed only because its jobs were replaced, so the job ends as `Superseded` too. */
+  readonly failedByReplacement?: boolean;
   readonly hasBatch?: boolean;
   /** The attempt of the run in which the job got its result. */
   readonly runAttempt?: number;
