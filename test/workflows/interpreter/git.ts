@@ -27,7 +27,12 @@ function* runFetchJob(run: RunState, ref: string): Task<JobResult> {
     yield canStartWork(run);
     if (isStopping()) return { phase: "Cancelled" };
     yield time.latency();
-    yield anyOf(isStopping, time.latency(run.arePodsReplaced() ? 20 : 4));
+    const hasEnded = time.latency(run.arePodsReplaced() ? 20 : 4);
+    yield anyOf(isStopping, hasEnded);
+    // The fetch can still succeed while the request to stop it is on its way.
+    if (isStopping()) yield anyOf(hasEnded, time.latency());
+    if (isStopping() && hasEnded() && commit !== undefined)
+      return { phase: "Cancelled", outputs: { commit }, steps: { fetch: { phase: "Succeeded" } } };
     if (isStopping()) return { phase: "Cancelled", steps: { fetch: { phase: "Cancelled" } } };
     if (commit === undefined) continue;
     commits.set(ref, commit);
