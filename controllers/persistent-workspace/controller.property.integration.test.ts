@@ -350,3 +350,26 @@ test("the number of Runs is written at most every five seconds", () =>
 
     expect((await statusIn(plane))?.activeRuns).toBe(ms < 5000 ? 1 : 2);
   }));
+
+test("the finalizer of a workspace is never removed from a newer workspace with the same name", () =>
+  forAllWithFixture(fc.boolean(), 4, async (isReplaced, { plane }) => {
+    const client = plane.client.of(persistentWorkspaces);
+    const lost = { ...workspace, metadata: { ...workspace.metadata, finalizers: [workspaceFinalizer] } };
+    await plane.create(persistentWorkspaces, lost, { phase: "Lost" });
+    stallWatches(plane, persistentWorkspaces);
+    let controller: WorkspaceController | undefined;
+    await plane.start((deps, informers) => {
+      controller = createPersistentWorkspace(deps, informers);
+      return [];
+    });
+    if (isReplaced) {
+      await client.patch(lost.metadata, { metadata: { finalizers: null } });
+      await client.delete(lost.metadata);
+      await client.create(lost);
+    }
+    controller?.start();
+    await plane.settle();
+    await controller?.stop();
+
+    expect((await client.get(lost.metadata)).metadata.finalizers ?? []).toEqual(isReplaced ? [workspaceFinalizer] : []);
+  }));

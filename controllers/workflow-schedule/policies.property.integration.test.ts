@@ -175,3 +175,17 @@ test("only a Workflow that has a schedule, or still shows one, is reconciled", (
 
     expect(queuedBy(controller).atOnce).toBe(Number(!isDeleted && (hasSchedule || showsSchedule)));
   }));
+
+test("a schedule with nothing to wait for is not polled, and a Workflow without entries sets no timer", () =>
+  forAllWithFixture(oneOf("45 * * * *", undefined), 4, async (cron, { plane }) => {
+    await plane.create(workflows, { metadata, spec: { jobs, ...(cron && { on: { schedule: [{ cron }] } }) } });
+    let passes = 0;
+    await plane.start((deps, informers) => [
+      createWorkflowTemplate(deps, informers),
+      createWorkflowSchedule({ ...deps, onPass: () => passes++ }, informers),
+    ]);
+    const atStart = passes;
+    await plane.elapse(10 * minute);
+
+    expect(passes - atStart).toBe(cron ? 1 : 0);
+  }));

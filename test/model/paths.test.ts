@@ -32,6 +32,11 @@ describe.each(modelled)("$name", (lifecycle) => {
     for (const samples of Object.values(walk.samples)) expect(samples.length).toBeGreaterThan(0);
   });
 
+  test("the terminal states are those of the oracle", () => {
+    const terminal = replay.statechart.states.filter(({ tags }) => tags.includes("terminal"));
+    expect(terminal.map(({ name }) => name).sort()).toEqual(lifecycle.oracle.terminal.toSorted());
+  });
+
   test("every generated path keeps the invariants on the pure machine", () => {
     expect(pureEnds().flat()).toHaveLength(count(covering));
   });

@@ -10,6 +10,7 @@ import { forAll, oneOf, rarely, type ValueOf } from "#test/support/for-all.ts";
 import { timestamp } from "#util/time.ts";
 import { watchGroups } from "./groups.ts";
 import { byAge, membersOf } from "./members.ts";
+import { memberFacts } from "./observe-group.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 const at = (seconds: number) => timestamp(start + seconds * 1000);
@@ -215,4 +216,16 @@ test("a member of a repository's group waits for a GitHub run that joined under 
     );
     caches.put("workflowRuns", runOf("holder", [], status));
     expect(woken.has("own")).toBe(isSameGroup);
+  }));
+
+const policies = fc.record(
+  { cancelInProgress: oneOf(true), queue: oneOf("max"), limit: oneOf(1, 2), isReserved: oneOf(true) },
+  { requiredKeys: [], noNullPrototype: true },
+);
+
+test("the facts of a member are its policy, and whether it is a trial", () =>
+  forAll(fc.tuple(policies, fc.boolean()), 50, ([policy, isTrial]) => {
+    const run = { metadata: named("ci"), spec: isTrial ? { trial: {} } : {} };
+    const facts = memberFacts({ ...policy, run, group: "deploy", phase: "Pending", joinTime: at(0) });
+    expect(facts).toStrictEqual({ name: "WorkflowRun ci", phase: "Pending", ...policy, ...(isTrial && { isTrial }) });
   }));

@@ -30,3 +30,17 @@ test.each(["queue", "cancel", "replace"] as const)(
       }
     }),
 );
+
+test("a chain of jobs with invalid groups fails in one reconcile", () =>
+  forAllWithFixture(fc.integer({ min: 2, max: 4 }), 2, async (length, fixture) => {
+    await fixture.start();
+    const invalid = { concurrency: { group: "${{ fromJSON('{') }}" }, if: "always()" };
+    const jobs = Array.from({ length }, (_, n) => [
+      `job-${n}`,
+      job(["one"], { ...invalid, needs: n > 0 ? [`job-${n - 1}`] : [] }),
+    ]);
+    await fixture.run("ci", Object.fromEntries(jobs));
+
+    const phases = Object.values((await fixture.status("ci")).jobs ?? {}).map(({ phase }) => phase);
+    expect(phases).toEqual(jobs.map(() => "Failed"));
+  }));

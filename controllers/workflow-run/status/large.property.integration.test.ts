@@ -148,3 +148,16 @@ test("a dynamic matrix starts only if the steps of all matrices stay within the 
   });
   fc.assert(property, { numRuns: 12, unbiased: true });
 });
+
+test("a summary without space for every artifact lists the first artifact of each step before any second one", () => {
+  const counts = fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 2, maxLength: 4 });
+  const property = fc.property(counts, (perStep) => {
+    const refs = perStep.flatMap((length, step) =>
+      Array.from({ length }, (_, n) => [`step${step}-${n}`, artifactOf(`uid-${step}`)] as const),
+    );
+    const jobs = { a: { phase: "Succeeded", artifacts: Object.fromEntries(refs) } } as const;
+    const { a } = withArtifacts(summarizeJobs(jobs), jobs, perStep.length * bytesOf(refs[0]));
+    expect(Object.keys(a?.artifacts ?? {})).toEqual(perStep.map((_, step) => `step${step}-0`));
+  });
+  fc.assert(property, { numRuns: 20 });
+});

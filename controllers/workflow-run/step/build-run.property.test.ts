@@ -120,25 +120,33 @@ test("the innermost value of a variable applies, and an invalid value at any lev
     );
   }));
 
-const downloads = fc.record({ earlier: fc.array(oneOf("Succeeded", "Skipped"), { maxLength: 2 }), isListed: usually });
+const downloads = fc.record({
+  earlier: fc.array(oneOf("Succeeded", "Skipped"), { maxLength: 2 }),
+  isListed: usually,
+  usesAction: fc.boolean(),
+});
 
-test("the first step of an Action that runs downloads the artifacts for all of its steps", () =>
-  forAll(downloads, 25, ({ earlier, isListed }) => {
+test("a step downloads its artifacts, and the first step of an Action that runs does so for all of its steps", () =>
+  forAll(downloads, 40, ({ earlier, isListed, usesAction }) => {
     const statuses = earlier.map((phase, n) => ({
       name: `s${n}`,
       phase,
       ...(phase === "Succeeded" && { runName: "run" }),
     }));
     const artifacts = isListed ? { artifacts: [{ from: "jobs.left.artifacts.dist", path: "dist" }] } : {};
-    const action = { steps: [...statuses.map(({ name }) => ({ ...own, name })), own] };
-    const plan = planWith(jobOf([{ name: "action", uses: "setup", ...artifacts }]), action);
+    const before = statuses.map(({ name }) => ({ ...own, name }));
+    const steps = usesAction
+      ? [{ name: "action", uses: "setup", ...artifacts }]
+      : [...before, { ...own, ...artifacts }];
+    const plan = planWith(jobOf(steps), { steps: [...before, own] });
     const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } } as const;
     const observed = { runtimeOf: () => ({ ...runtime, spec: { ...runtime.spec, artifactStore } }) };
     const jobs = { left: { phase: "Succeeded", artifacts: { dist: artifactOf("a") } } } as const;
-    const { spec } = runOf(running(inAction(...statuses, { ...ownStatus, runName: "own" })), { plan, jobs, observed });
+    const all = [...statuses, { ...ownStatus, runName: "own" }];
+    const { spec } = runOf(usesAction ? running(inAction(...all)) : running(...all), { plan, jobs, observed });
 
-    const isFirst = !earlier.includes("Succeeded");
-    expect(spec.artifactInputs).toEqual(isListed && isFirst ? [{ ref: artifactOf("a"), path: "dist" }] : undefined);
+    const isDue = isListed && !(usesAction && earlier.includes("Succeeded"));
+    expect(spec.artifactInputs).toEqual(isDue ? [{ ref: artifactOf("a"), path: "dist" }] : undefined);
   }));
 
 const multiline = "a\nB=b";

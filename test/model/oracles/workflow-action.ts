@@ -149,6 +149,8 @@ export const workflowActionOracle: Oracle = {
           ? { name: field(move.event, "name"), uid: field(move.event, "uid") }
           : move.before.resultingWorkflow,
       ),
+      "a rejection keeps its causes":
+        move.event.type !== "REFUSE" || jsonEqual(move.after.causes, field(move.event, "causes")),
       "the reason follows from the facts": move.after.reason === reasonOf(move.event),
     }),
 };

@@ -239,7 +239,7 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
   APPLY: [{ type: "APPLY", message, now }],
   REFUSE: [
     { type: "REFUSE", reason: "WorkflowNotFound", message, now: at(2) },
-    { type: "REFUSE", reason: "NothingToStop", message, now: at(3) },
+    { type: "REFUSE", reason: "NothingToStop", message, causes: [{ reason: "Gate", message }], now: at(3) },
   ],
 };
 
