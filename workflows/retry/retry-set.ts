@@ -7,7 +7,16 @@ import { failsRun } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";
 import { matrixUsesInputs, usesCommit, usesInputs, usesStrategy } from "../inputs/input-use.ts";
 import { instanceKey, instancesOf } from "../matrix/matrix.ts";
-import { fetchOf, gateOf, hasGate, type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "../plan.ts";
+import {
+  fetchOf,
+  gateOf,
+  hasGate,
+  isComparison,
+  type JobPlan,
+  type RunValues,
+  stepsOf,
+  type WorkflowPlan,
+} from "../plan.ts";
 import { matchesNode, type Node, type NodeFieldSelector } from "../runs/node-field-selector.ts";
 import { receivesSource } from "../source/source.ts";
 import { stepKind } from "../steps/kinds.ts";
@@ -101,7 +110,9 @@ export function approvalsWithoutCommit(plan: WorkflowPlan, jobs: Jobs, values: R
 function joinsEveryRetry(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
   // Such a job has nothing left to clean up, unless one of its dependencies runs again.
   const hasUndoneJobs = Boolean(job.undoes?.length) && memberOf(jobs, job.id)?.phase === "Succeeded";
-  return (isCleanupJob(job, jobs, values) && !hasUndoneJobs) || isNoLongerExcluded(job, jobs, values);
+  const cleansUp = isCleanupJob(job, jobs, values) && !hasUndoneJobs;
+  // A run has the job that compares its sources only until it has its plan, which every other job needs.
+  return isComparison(job) || cleansUp || isNoLongerExcluded(job, jobs, values);
 }
 
 /** A repeated job has dependents, which can need further undone jobs. */

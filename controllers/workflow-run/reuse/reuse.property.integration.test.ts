@@ -162,7 +162,9 @@ test("the plan follows the comparison of the sources, also after a Stop and a Re
     if (interruption !== undefined) {
       await fixture.requestAction("second", interruption);
       await fixture.finish("second", compareJobId, "compare", "Cancelled");
-      await fixture.requestAction("second", "Retry");
+      // The comparison must continue even if the selector does not name it.
+      const retry = interruption === "Stop" ? { nodeFieldSelector: "job=train" } : {};
+      await fixture.requestAction("second", "Retry", { retry });
       await fixture.plane.elapse(200);
     }
 

@@ -95,7 +95,7 @@ function interpretRun(
     }
     if (earlier && index > 0) applied.add(`reuse: a Retry ${next.plan.decisions ? "after" : "before"} the plan`);
 
-    if (index > 0) next.plan.leavesComparison = ![undefined, "type=Job"].includes(retry.nodeFieldSelector);
+    if (next.plan.decisions === undefined) next.plan.hasComparison = false;
 
     stored = next;
     prediction.highestAttempt = Math.max(prediction.highestAttempt, stored.attempt);

@@ -60,7 +60,7 @@ export function* followPlan(state: RunState, run: StoredRun, earlier: EarlierRun
 
   if (run.plan.decisions === undefined) {
     if (isFetchUnfinished(run)) return "the source was not fetched";
-    if (changedFiles(earlier.run, run)?.length && !run.plan.hasComparison && !run.plan.leavesComparison) {
+    if (changedFiles(earlier.run, run)?.length && !run.plan.hasComparison) {
       yield canStartWork(state);
       yield anyOf(isStopping, time.latency(state.arePodsReplaced() ? 24 : 8));
       if (isStopping()) return undefined;

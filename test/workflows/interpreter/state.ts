@@ -76,8 +76,6 @@ export const leftOut: JobResult = { phase: "Skipped", isLeftOut: true };
 /** How far a run with `spec.reuse` has come. All attempts of the run share this object. */
 interface PlanState {
   hasComparison?: boolean;
-  /** The selector of the last Retry did not match the job that compares the sources. */
-  leavesComparison?: boolean;
   decisions?: Readonly<Record<string, string>>;
   isConfirmed?: boolean;
 }
