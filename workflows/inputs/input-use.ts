@@ -35,12 +35,13 @@ export function usesInputs(
 
 /** Whether a job reads `run.commit`. */
 export const usesCommit = (plan: Pick<WorkflowPlan, "env">, job: JobPlan): boolean =>
-  anyUses(withInherited(plan, job), new Set(["commit"]), "run");
+  anyUses([...withInherited(plan, job), ...inActions(job)], new Set(["commit"]), "run");
 
 /** Whether a job reads a member of the `run` context, also in its matrix. For `attempt`, `job.attempt` counts too. */
 export function usesRunValue(plan: Pick<WorkflowPlan, "env">, job: JobPlan, name: string): boolean {
   const matrix = job.strategy?.matrix;
-  const expressions = [...withInherited(plan, job), ...(matrix?.kind === "dynamic" ? inValue(matrix.value) : [])];
+  const inMatrix = matrix?.kind === "dynamic" ? inValue(matrix.value) : [];
+  const expressions = [...withInherited(plan, job), ...inActions(job), ...inMatrix];
   const names = new Set([name]);
   return anyUses(expressions, names, "run") || (name === "attempt" && anyUses(expressions, names, "job"));
 }
@@ -127,7 +128,13 @@ function inJob(job: JobPlan): Expression[] {
   ];
 }
 
-/** An Action sees only the values that `with` passes. */
+/** An Action reads the same `run` and `job` contexts as its job, but has its own inputs. */
+function inActions(job: JobPlan): Expression[] {
+  const actions = stepsOf(job).flatMap(({ work }) => (work.kind === "action" ? work.plan : []));
+  return actions.flatMap(({ env, outputs, steps }) => [...inEnv(env), ...inEnv(outputs), ...steps.flatMap(inStep)]);
+}
+
+/** Leaves out the expressions inside an Action, which sees only the inputs that `with` passes. */
 function inStep({ if: condition, env, continueOnError, work }: StepPlan): Expression[] {
   const own = [...inCondition(condition), ...inEnv(env), ...inFlag(continueOnError)];
   return [...own, ...stepKind(work).templates(work).flatMap(inTemplate)];

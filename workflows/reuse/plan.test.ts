@@ -146,6 +146,11 @@ describe("a change that --keep overrides", () => {
       "input region",
     ],
     "run.uid": [{ both: { train: reading("run.uid") } }, "it reads run.uid, which differs between the runs", "run.uid"],
+    "run.name in an Action": [
+      { both: { train: usingAction, action: { steps: [{ run: 'echo "${{ run.name }}"' }] } } },
+      "it reads run.name, which differs between the runs",
+      "run.name",
+    ],
     "run.name in a called Workflow": [
       { both: { ...calling, called: { jobs: { inner: reading("run.name") } } } },
       "it reads run.name, which differs between the runs",

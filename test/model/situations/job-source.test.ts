@@ -108,6 +108,7 @@ const readers = {
   "continue-on-error": (value) => ({ ...second({}), "continue-on-error": value.replace(" }}", " == 'x' }}") }),
   "runs-on": (value) => ({ ...second({}), "runs-on": `bash${value}` }),
   script: (value) => second({ run: `echo "${value}"` }),
+  "an Action": () => job([step("first"), { name: "second", uses: "build" }]),
   "a step's if": (value) => second({ if: value }),
   "a step's env": (value) => second({ env: { A: value } }),
   "a step's continue-on-error": (value) => second({ "continue-on-error": value }),
@@ -149,13 +150,14 @@ testCombinations(
     };
     const env = place.startsWith("the Workflow's env") ? { A: value } : {};
     const first = job([step("test")]);
+    const action = { steps: [{ run: `echo "${value}"` }] };
 
     const isInCondition = condition === "run.commit == ''";
     return {
       statechart: steps ? "job" : "job-workflow",
       status: waiting,
       objects: {
-        plan: compiled({ source: { git }, inputs, env, jobs: { first, build } }, undefined, {
+        plan: compiled({ source: { git }, inputs, env, jobs: { first, build } }, action, {
           inputs,
           jobs: { first },
         }),
