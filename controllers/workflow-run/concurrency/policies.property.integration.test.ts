@@ -31,7 +31,7 @@ test.each(["queue", "cancel", "replace"] as const)(
     }),
 );
 
-test("a chain of jobs with invalid groups fails in one reconcile", () =>
+test("a chain of jobs with invalid groups fails without a delay", () =>
   forAllWithFixture(fc.integer({ min: 2, max: 4 }), 2, async (length, fixture) => {
     await fixture.start();
     const invalid = { concurrency: { group: "${{ fromJSON('{') }}" }, if: "always()" };
