@@ -1,6 +1,6 @@
 import { runtimes } from "#api/resources.ts";
 import { sourceJobId } from "#api/sources/git.ts";
-import { selectJobs } from "#sdk/definitions/needed-jobs.ts";
+import { selectJobs } from "#sdk/definitions/select-jobs.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
 import { writtenRuntime } from "#workflows/compile/runtime-name.ts";
 import { listed } from "#workflows/compile/written-values.ts";

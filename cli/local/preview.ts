@@ -1,6 +1,6 @@
 /** `--list` and `--dry-run` of `krt local run`. */
 import { workflowRuns } from "#api/resources.ts";
-import { selectJobs } from "#sdk/definitions/needed-jobs.ts";
+import { selectJobs } from "#sdk/definitions/select-jobs.ts";
 import { beforeUpload } from "#sdk/definitions/store.ts";
 import { listed } from "#workflows/compile/written-values.ts";
 import type { Environment } from "../environment.ts";

@@ -1,16 +1,8 @@
 /** Finds the jobs that a run with `onlyJobs` can start, so that the Runtimes of the other jobs are not required. */
 import { propertiesOf } from "#util/json.ts";
-import { listed, membersOf } from "#workflows/compile/written-values.ts";
 import { type Definition, isWorkflow } from "./definition.ts";
+import { selectJobs } from "./select-jobs.ts";
 import { calledBy } from "./trial.ts";
-
-/** Returns these jobs and all jobs that they need. The jobs may not have been validated. */
-export function selectJobs(jobs: unknown, ids: readonly string[] | undefined): Record<string, unknown> {
-  const all = new Map(membersOf(jobs));
-  const selected = new Set(ids ?? all.keys());
-  for (const id of selected) for (const need of listed(propertiesOf(all.get(id)).needs)) selected.add(need);
-  return Object.fromEntries([...all].filter(([id]) => selected.has(id)));
-}
 
 const jobsOf = ({ object }: Definition): unknown => propertiesOf(object.spec).jobs;
 
