@@ -169,7 +169,7 @@ function fileChanges(job: JobPlan, written: WrittenJob, { current, earlier, sour
     [
       steps,
       withoutInstall(inherited),
-      matrixValues,
+      matrixValues.map((values) => Object.values(values ?? {})),
       usedInputs.map(([, value]) => value),
       computedPaths(steps, contexts),
     ],

@@ -37,3 +37,8 @@ test("a long module with many members does not exhaust the memory", () => {
   const script = `from ${"a.".repeat(16_000)}a import ${members}\nimport train`;
   expect(firstNamedFile(script, ["train.py"])).toBe("train.py");
 });
+
+test("the name of a step or a Runtime does not name a file", () => {
+  const job = { "runs-on": "python", needs: ["load"], steps: [{ id: "train", name: "Before report.py", run: "true" }] };
+  expect(firstNamedFile(job, ["bin/python", "load", "bin/train", "report.py"])).toBeUndefined();
+});

@@ -44,9 +44,13 @@ const baseName = (path: string): string => path.slice(path.lastIndexOf("/") + 1)
 
 const endsWithPath = (path: string, end: string): boolean => path === end || path.endsWith(`/${end}`);
 
+/** These keys name jobs, steps and Runtimes, so a step named `train` does not name the file `bin/train`. */
+const labelKeys = ["id", "name", "needs", "undoes", "runs-on"];
+
 function stringsIn(value: unknown): string[] {
   if (typeof value === "string") return [value];
-  return Array.isArray(value) || isObject(value) ? Object.values(value).flatMap(stringsIn) : [];
+  const entries = Array.isArray(value) || isObject(value) ? Object.entries(value) : [];
+  return entries.flatMap(([key, member]) => (labelKeys.includes(key) ? [] : stringsIn(member)));
 }
 
 function namesIn(text: string): string[] {

@@ -49,7 +49,11 @@ function ownPartsOf({ run: { workflow } }: Version, id: string): unknown {
 }
 
 const usedPartsOf = ({ program, run }: Version, id: string): unknown =>
-  withoutLimits(usedBy(program, required(run.workflow.jobs[id])));
+  withoutLimits(usedBy(program, required(run.workflow.jobs[id])).map(withoutUnusedEnv));
+
+/** A job that calls a Workflow inherits no variables. */
+const withoutUnusedEnv = (used: ReturnType<typeof usedBy>[number]): object =>
+  used.jobs && Object.values(used.jobs).every(({ uses }) => uses) ? { ...used, env: undefined } : used;
 
 /** Returns the timeouts, retries and resources of a job in which some part has `continue-on-error`. */
 function decisiveLimitsOf({ program, run }: Version, id: string): unknown {
