@@ -165,9 +165,10 @@ test("a changed guard shows the difference in its code, and leads to its source 
 });
 
 test("switching the revision replays the same events on the other machine", async () => {
-  // Retrying a job restores its gates, so the job statecharts use the changed code too.
+  // A retried job restores its gates, and a run that cannot reuse ends them, so both use the changed code too.
   await textsOf("nav a:has(.changed)").toEqual([
     "run changed",
+    "workflow-run changed",
     "job changed",
     "job-workflow changed",
     "step-gate changed",

@@ -40,6 +40,7 @@ export function brokenRule({ program: { run: spec }, run }: Version, earlier?: E
   if ([onlyJobs, reuse?.rerun, reuse?.keep].flat().some((id) => id !== undefined && !(id in jobs)))
     return "a job does not exist";
   if (onlyJobs && !trial) return "only a trial selects jobs";
+  if (reuse?.keep?.some((id) => [reuse.rerun, onlyJobs].flat().includes(id))) return "keep names a job that must run";
   if (reuse?.rerun?.some((id) => !isSelected(spec, run, id))) return "rerun names a job that is left out";
   if (earlier?.program.run.trial && !trial) return "only a trial reuses a trial";
   if (earlier?.program.run.reuse && !earlier.run.plan.isConfirmed) return "the earlier run has no plan";
