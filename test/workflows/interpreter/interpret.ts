@@ -170,7 +170,7 @@ function runAttempt(
   let problem: string | undefined;
   function* prepare(state: RunState): Task<boolean> {
     if (earlier) problem = yield* followPlan(state, stored, earlier);
-    if (!earlier || stored.plan.decisions) leaveOutUnselected(state, stored);
+    leaveOutUnselected(state, stored, earlier !== undefined && stored.plan.decisions === undefined);
     return problem === undefined;
   }
   function* main(): Task {

@@ -96,8 +96,10 @@ function callsChangedBranch(old: Version, { program, run }: Version, job: JobSpe
 export function changesOf(old: Version, current: Version, id: string, result: JobResult): JobChanges {
   const job = required(current.run.workflow.jobs[id]);
   const { strategy } = job;
-  const own = JSON.stringify(ownPartsOf(current, id));
-  const used = JSON.stringify(usedPartsOf(current, id));
+  // An expression in `resources` can fail a job, so it counts although its text is not part of the definition.
+  const calledJobs = usedBy(current.program, job).flatMap(({ jobs = {} }) => Object.values(jobs));
+  const own = JSON.stringify([ownPartsOf(current, id), job.resources]);
+  const used = JSON.stringify([usedPartsOf(current, id), calledJobs.map(({ resources }) => resources)]);
   const matrix = JSON.stringify(strategy?.matrix ?? {});
   const attempts = [current.run.attempt, ...[result, ...(result.instances ?? [])].map(({ runAttempt }) => runAttempt)];
 

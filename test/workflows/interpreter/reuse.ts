@@ -25,9 +25,16 @@ export interface EarlierRun extends Version {
 const isSelected = ({ onlyJobs }: WorkflowRunSpec, { workflow }: StoredRun, id: string): boolean =>
   onlyJobs?.some((only) => [only, ...dependenciesOf(workflow, only)].includes(id)) ?? true;
 
-export function leaveOutUnselected({ program, applied }: RunState, run: StoredRun): void {
+/** @param hasNoPlan the run is stopping before its plan exists, which skips all jobs that cannot be cleanup jobs */
+export function leaveOutUnselected(state: RunState, run: StoredRun, hasNoPlan: boolean): void {
+  const { program, applied } = state;
+  const survivesStop = (id: string) =>
+    state.isStopping() &&
+    !state.isTerminated() &&
+    /\b(always|success|failure|cancelled)\(/.test(`${run.workflow.jobs[id]?.if}`);
+
   for (const id of Object.keys(run.workflow.jobs).filter((id) => !isSelected(program.run, run, id))) {
-    if (run.jobs.has(id)) continue;
+    if (run.jobs.has(id) || (hasNoPlan && !survivesStop(id))) continue;
     run.jobs.set(id, leftOut);
     applied.add("onlyJobs: leaves out a job");
   }

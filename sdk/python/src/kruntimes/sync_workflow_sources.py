@@ -54,7 +54,7 @@ def _needed_jobs(workflow: Object, objects: Sequence[Object], run: Object) -> li
         return [_mapping(job) for job in jobs_of[name].values()]
 
     needed: dict[tuple[str, str], Object] = {}
-    pending = [(top, job_id) for job_id in run["onlyJobs"]]
+    pending = [(str(top), job_id) for job_id in run["onlyJobs"]]
     while pending:
         owner, job_id = key = pending.pop()
         if key in needed:
