@@ -3,6 +3,7 @@ import { isBuiltIn } from "./caches.ts";
 import { addedCleanupMs, cleanupLimit } from "./cleanup.ts";
 import { renderEnv } from "./env.ts";
 import { type Contexts, hasStatusFunction, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
+import { anyStepRan } from "./failed-step.ts";
 import { runGate } from "./gate.ts";
 import { findDownloads, runScript } from "./script.ts";
 import {
@@ -160,7 +161,9 @@ function* runAction(scope: StepScope, step: StepSpec, kept: Result["steps"]): Ta
     wasCancelled ||= !timeout() && scope.isCancelled();
     return timeout() || scope.hasTimedOut();
   };
-  const result = yield* runSteps({ ...scope, contexts, env, hasTimedOut }, action.steps, kept);
+  // If a Retry continues within the Action, a kept step has already put the artifacts into the workspace.
+  const downloads = anyStepRan(kept) ? [] : scope.downloads;
+  const result = yield* runSteps({ ...scope, contexts, env, downloads, hasTimedOut }, action.steps, kept);
   run.applied.add(timeout() ? "Action: times out" : "Action: runs");
   const { phase, wasHeld } = result;
   return { ...result, ...withOutputs(wasCancelled && !wasHeld ? "Cancelled" : phase, action.outputs, result.contexts) };
