@@ -45,6 +45,7 @@ export function checkWrites(before: Objects, writes: readonly Write[]): Violatio
   let objects = before;
   const cluster = {
     clock: { now: () => now },
+    definitions: new Map(),
     objects: (kind) => all(objects, kind),
     object: (kind, name) => named(all(objects, kind), name),
     lastVersion: (kind, name) => named(all(objects, kind), name),
