@@ -21,7 +21,7 @@ export function* fetchSource(run: RunState): Task {
 
 function* runFetchJob(run: RunState, ref: string): Task<JobResult> {
   const { time, isStopping, commits } = run;
-  const commit = simulatedCommit(ref, run.highestAttempt);
+  const commit = run.git.keptCommit ?? simulatedCommit(ref, run.highestAttempt);
   for (const backoffMs of [0, 1000, 2000]) {
     yield anyOf(isStopping, time.after(backoffMs));
     yield canStartWork(run);
@@ -29,11 +29,11 @@ function* runFetchJob(run: RunState, ref: string): Task<JobResult> {
     yield time.latency();
     const hasEnded = time.latency(run.arePodsReplaced() ? 20 : 4);
     yield anyOf(isStopping, hasEnded);
-    // The fetch can still succeed while the request to stop it is on its way.
+    // The fetch can still end while the request to stop it is on its way.
     if (isStopping()) yield anyOf(hasEnded, time.latency());
     if (isStopping() && hasEnded() && commit !== undefined)
       return { phase: "Cancelled", outputs: { commit }, steps: { fetch: { phase: "Succeeded" } } };
-    if (isStopping()) return { phase: "Cancelled", steps: { fetch: { phase: "Cancelled" } } };
+    if (isStopping()) return { phase: "Cancelled", steps: { fetch: { phase: hasEnded() ? "Failed" : "Cancelled" } } };
     if (commit === undefined) continue;
     commits.set(ref, commit);
     return { phase: "Succeeded", outputs: { commit }, steps: { fetch: { phase: "Succeeded" } } };

@@ -87,6 +87,8 @@ export function applyRetry(
     usesChange({ ...specOf(id), strategy: undefined }, !specOf(id).uses && workflow.env, workflow.source?.git),
   );
   if (!isFetchUnfinished(old) && !usesChange(workflow.source?.git)) Object.assign(next.git, old.git);
+  if (isFetchUnfinished(old) && retry.fromFailedStep) next.git.keptCommit = old.git.job?.outputs?.commit;
+  if (next.git.keptCommit !== undefined && changedInputs.length > 0) return reject(applied, "CannotContinueJob");
   const recomputed = ids.filter((id) => usesChange(specOf(id).strategy));
   const withoutSource = ids.filter((id) => lacksSource(old, specOf(id)));
   const gatesBefore = (others: readonly string[]) =>

@@ -68,6 +68,8 @@ export function* followPlan(state: RunState, run: StoredRun, earlier: EarlierRun
 
   if (run.plan.decisions === undefined) {
     if (isFetchUnfinished(run)) return "the source was not fetched";
+    // A Retry that repeats only the fetch leaves no job to decide about.
+    if (Object.keys(run.workflow.jobs).every((id) => run.jobs.has(id))) return undefined;
     if (changedFiles(earlier.run, run)?.length && !run.plan.hasComparison) {
       yield canStartWork(state);
       yield anyOf(isStopping, time.latency(state.arePodsReplaced() ? 24 : 8));

@@ -138,6 +138,8 @@ export interface RunState extends Environment {
 interface GitState {
   job?: JobResult;
   commit?: string;
+  /** The commit that a stopped job had already fetched, if a Retry continues that job. */
+  keptCommit?: string | undefined;
 }
 
 /** A run or a job in a concurrency group. */
