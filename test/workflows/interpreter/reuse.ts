@@ -7,6 +7,7 @@ import {
   canStartWork,
   dependenciesOf,
   instanceKey,
+  isUnfinished,
   type JobResult,
   leftOut,
   type RunState,
@@ -61,6 +62,8 @@ const omitsUndoer = ({ workflow }: StoredRun, selected: readonly string[], runni
     ([id, job]) => !selected.includes(id) && undoesOf(job).some((undone) => running.includes(undone)),
   );
 
+const hasNoJobLeft = ({ workflow, jobs }: StoredRun): boolean => Object.keys(workflow.jobs).every((id) => jobs.has(id));
+
 /** Compares the sources, and adopts the valid results. Returns the reason why the run fails with `CannotReuse`. */
 export function* followPlan(state: RunState, run: StoredRun, earlier: EarlierRun): Task<string | undefined> {
   const { time, isStopping, applied, program } = state;
@@ -69,7 +72,7 @@ export function* followPlan(state: RunState, run: StoredRun, earlier: EarlierRun
   if (run.plan.decisions === undefined) {
     if (isFetchUnfinished(run)) return "the source was not fetched";
     // A Retry that repeats only the fetch leaves no job to decide about.
-    if (Object.keys(run.workflow.jobs).every((id) => run.jobs.has(id))) return undefined;
+    if (hasNoJobLeft(run)) return undefined;
     if (changedFiles(earlier.run, run)?.length && !run.plan.hasComparison) {
       yield canStartWork(state);
       yield anyOf(isStopping, time.latency(state.arePodsReplaced() ? 24 : 8));
@@ -80,6 +83,9 @@ export function* followPlan(state: RunState, run: StoredRun, earlier: EarlierRun
     const problem = adopt({ program, run }, earlier, applied);
     if (problem !== undefined) return problem;
   }
+
+  // A run that has already failed ends with its plan, so nothing confirms the adopted results.
+  if (hasNoJobLeft(run) && [...run.jobs.values()].some(isUnfinished)) return undefined;
 
   yield time.latency();
   run.plan.isConfirmed = !isStopping();
