@@ -292,7 +292,7 @@ test.each(["PATCH", "DELETE"])(
 
 const rejections = fc.record({ of: oneOf("own", "own", "other"), response: oneOf("forbidden", "timed out") });
 
-test("a dedicated workspace reports the rejection of its own ReplicaSet, and fails if that rejection is final", () =>
+test("a dedicated workspace reports that its ReplicaSet was rejected, and fails if the rejection is final", () =>
   forAllWithFixture(rejections, 8, async ({ of, response }, { plane }) => {
     await createPool(plane, { isolatedPods: { max: 1 } });
     const spec = { runtime: "bash", mode: "DedicatedPod" } as const;

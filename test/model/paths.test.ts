@@ -32,7 +32,7 @@ describe.each(modelled)("$name", (lifecycle) => {
     for (const samples of Object.values(walk.samples)) expect(samples.length).toBeGreaterThan(0);
   });
 
-  test("the terminal states are those of the oracle", () => {
+  test("the machine and the oracle have the same terminal states", () => {
     const terminal = replay.statechart.states.filter(({ tags }) => tags.includes("terminal"));
     expect(terminal.map(({ name }) => name).sort()).toEqual(lifecycle.oracle.terminal.toSorted());
   });

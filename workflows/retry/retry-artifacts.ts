@@ -56,7 +56,7 @@ function keptIdsOf(id: string, jobs: Jobs, set: RetrySet): string[] {
   return keptInstances ?? [id, ...instanceKeys(jobs, id)];
 }
 
-/** `actions/download-artifact` searches the called runs of its own run, and an earlier run owns an adopted call. */
+/** `actions/download-artifact` only searches this run's calls, and an adopted call belongs to an earlier run. */
 function neededFromAdoptedCalls(job: JobPlan, jobs: Jobs, set: RetrySet): NeededArtifact[] {
   const isAdoptedCall = (id: string): boolean => {
     const status = memberOf(jobs, id);

@@ -67,7 +67,7 @@ function whyUndone({ id }: JobPlan, set: RetrySet, { current, earlier }: RunPair
   return cleanup && `job ${cleanup.id} has undone it`;
 }
 
-/** `actions/download-artifact` searches the called runs of its own run, and the earlier run owns an adopted call. */
+/** `actions/download-artifact` only searches this run's calls, and an adopted call belongs to the earlier run. */
 function whyCallIsNeeded(job: JobPlan, set: RetrySet, { current, earlier }: RunPair): string | undefined {
   if (callOf(job) === undefined || neverRan(memberOf(earlier.run.status?.jobs, job.id))) return undefined;
 

@@ -138,7 +138,7 @@ function checkNotRepeated(reuse: Reuse, before: JobView): void {
   cluster.check("a new run repeats valid work only for a reason", isKept || hasReason, subject, details);
 }
 
-/** An instance is not kept if its matrix has changed around it, or has no result of its own that counts. */
+/** An instance is not kept if its matrix has changed, or if the matrix has no valid result. */
 function mayRepeatInstance(reuse: Reuse, { id, spec }: JobView): boolean {
   const { cluster, workflowRun, earlier } = reuse;
   const { strategy } = definitionOf(cluster, workflowRun).jobs[id] ?? {};
