@@ -5,9 +5,11 @@ import { expect, test } from "vitest";
 import { exitCodeMeanings } from "#cli/exit-codes.ts";
 import { root } from "./support/krt.ts";
 
-/** Codes and meanings of the table in a guide. */
+/** Codes and meanings in the guide's section on exit codes. A command's own section can list the causes of its codes. */
 function exitCodesOf(markdown: string) {
-  return [...markdown.matchAll(/^\| (\d+) +\| (.+?) +\|$/gm)].map(([, code, meaning]) => [
+  const section = markdown.split(/^## /m).find((text) => text.startsWith("Exit codes")) ?? "";
+
+  return [...section.matchAll(/^\| (\d+) +\| (.+?) +\|$/gm)].map(([, code, meaning]) => [
     Number(code),
     meaning?.replaceAll("`", ""),
   ]);
