@@ -335,8 +335,8 @@ const workflowRun = defineKind({
     // A column shows the first value that its path finds.
     text(
       "Progress",
-      ".status['jobResults','progress']",
-      "Finished jobs out of all jobs. After a failure, successful jobs out of all jobs.",
+      ".status['jobCounts','jobResults','progress']",
+      "Finished jobs out of all jobs. After a failure, successful jobs out of all jobs. Skipped jobs are counted separately.",
     ),
     age,
     wide(text("Message", ".status.message", "Human-readable details about the current state.")),

@@ -45,8 +45,8 @@ spec:
           description: Machine-readable reason why a job is waiting.
         - name: Progress
           type: string
-          jsonPath: .status['jobResults','progress']
-          description: Finished jobs out of all jobs. After a failure, successful jobs out of all jobs.
+          jsonPath: .status['jobCounts','jobResults','progress']
+          description: Finished jobs out of all jobs. After a failure, successful jobs out of all jobs. Skipped jobs are counted separately.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -1566,6 +1566,10 @@ spec:
                   maxLength: 16
                 jobResults:
                   description: Number of successful jobs, total number of jobs, and the jobs that failed or were cancelled, for example `1/4, 3 failed`. Only set if a job failed or was cancelled.
+                  type: string
+                  maxLength: 64
+                jobCounts:
+                  description: Like `jobResults` or `progress`, but counts the skipped jobs separately, for example `5/7, 2 skipped`. Only set if a job was skipped.
                   type: string
                   maxLength: 64
                 waiting:

@@ -655,6 +655,13 @@ export const WorkflowRunStatus = Type.Object(
         maxLength: 64,
       }),
     ),
+    jobCounts: Type.Optional(
+      Type.String({
+        description:
+          "Like `jobResults` or `progress`, but counts the skipped jobs separately, for example `5/7, 2 skipped`. Only set if a job was skipped.",
+        maxLength: 64,
+      }),
+    ),
     waiting: Type.Optional(
       Type.Object(
         {

@@ -13,7 +13,7 @@ export function shownJobs(status: Status | undefined): Record<string, JobStatus>
   return Object.fromEntries(Object.entries(status?.jobs ?? {}).filter(isShown));
 }
 
-/** Returns the jobs that `progress` and `jobResults` count. The comparison of the sources is not the author's work. */
+/** Returns the jobs that the status counts. The comparison of the sources is not the author's work. */
 export function countedJobs(status: Status | undefined): Record<string, JobStatus> {
   const { jobs = {}, reuse } = status ?? {};
   if (reuse === undefined) return jobs;

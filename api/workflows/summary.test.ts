@@ -6,14 +6,15 @@ const succeeded: JobStatus = { phase: "Succeeded" };
 const failed: JobStatus = { phase: "Failed" };
 
 test.each<[string, JobStatus[]]>([
-  ["4/4 jobs", [succeeded, succeeded, { phase: "Skipped" }, { ...failed, continued: true }]],
+  ["3/4 jobs, 1 skipped", [succeeded, succeeded, { phase: "Skipped" }, { ...failed, continued: true }]],
+  ["4/4 jobs", [succeeded, succeeded, { phase: "Skipped", reason: "LeftOut" }, { ...failed, continued: true }]],
   ["1/4 jobs, 3 failed", [succeeded, { ...failed, instances: 3 }, failed, failed, failed]],
   [
-    "1/4 jobs, 1 failed, 1 cancelled",
+    "1/4 jobs, 1 failed, 1 cancelled, 1 skipped",
     [{ ...failed, continued: true }, failed, { phase: "Cancelled" }, { phase: "Skipped" }],
   ],
   ["0/1 jobs, 1 cancelled", [{ phase: "Skipped", reason: "Stopped" }]],
-])("a run that has no stored jobResults reads %s", (counts, jobs) => {
+])("a run that has no stored counts reads %s", (counts, jobs) => {
   expect(jobCountsOf({ progress: "4/4", jobs: Object.fromEntries(jobs.entries()) })).toBe(counts);
 });
 

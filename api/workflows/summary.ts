@@ -2,6 +2,7 @@
  * The short summaries of a WorkflowRun that lists show. The controller stores them, because a printer column cannot
  * compute them.
  */
+import { withoutUndefined } from "#util/json.ts";
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "../kinds/workflow-run.ts";
 import { hasEnded } from "./phases.ts";
 import { countedJobs } from "./shown-jobs.ts";
@@ -13,7 +14,7 @@ const wasCancelled = ({ phase, reason = "" }: JobStatus): boolean =>
   phase === "Cancelled" || (phase === "Skipped" && ["Stopped", "Terminated", "TimedOut"].includes(reason));
 
 /** Returns `status.jobResults`, such as `1/4, 3 failed`. A matrix job counts as its instances. */
-export function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string | undefined {
+function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string | undefined {
   const leafJobs = Object.values(jobs).filter(({ instances }) => instances === undefined);
   const failed = leafJobs.filter(({ phase, continued }) => phase === "Failed" && !continued).length;
   const cancelled = leafJobs.filter(wasCancelled).length;
@@ -29,33 +30,35 @@ export function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string 
   return counts.filter(Boolean).join(", ");
 }
 
-/**
- * Returns the counts to show, such as `4/4 jobs` or `1/4 jobs, 3 failed`. Runs of earlier releases have no
- * `jobResults`.
- */
-export function jobCountsOf(status: Fields = {}): string | undefined {
-  const { jobResults, jobDetails, progress } = status;
-  const counts = jobResults ?? (jobDetails === undefined ? jobResultsOf(countedJobs(status)) : undefined) ?? progress;
-  return counts?.replace(/^\d+\/\d+/, "$& jobs");
+/** Returns `status.jobCounts`, such as `5/7, 2 skipped`. A job that the run has left out does not count as skipped. */
+function countsWithSkipsOf(jobs: Readonly<Record<string, JobStatus>>): string | undefined {
+  const leafJobs = Object.values(jobs).filter(({ instances }) => instances === undefined);
+  const skipped = leafJobs.filter(wasSkipped).length;
+  if (skipped === 0) return undefined;
+  const finished = leafJobs.filter(({ phase }) => hasEnded(phase)).length;
+  return `${jobResultsOf(jobs) ?? `${finished - skipped}/${leafJobs.length}`}, ${skipped} skipped`;
 }
 
-/**
- * Also counts the skipped jobs, as in `5/7 jobs, 2 skipped`. A job that the run has left out does not count as skipped.
- */
-export function jobCountsWithSkipsOf(status: Fields = {}): string | undefined {
-  const counts = jobCountsOf(status);
-  // A summarized status does not list all jobs.
-  if (counts === undefined || status.jobDetails !== undefined) return counts;
+/** Computes the counts that add to `status.progress`. */
+export function countJobs(status: Fields): Pick<Fields, "jobResults" | "jobCounts"> {
   const jobs = countedJobs(status);
-  const skipped = Object.values(jobs).filter(wasSkipped).length;
-  if (skipped === 0) return counts;
-  // `progress` counts a skipped job as finished, but `jobResults` does not.
-  const included = jobResultsOf(jobs) === undefined ? skipped : 0;
-  return `${counts.replace(/^\d+/, (first) => String(Number(first) - included))}, ${skipped} skipped`;
+  return withoutUndefined({ jobResults: jobResultsOf(jobs), jobCounts: countsWithSkipsOf(jobs) });
 }
+
+/** Adds the counts that earlier releases did not store. A summarized status does not list all jobs, so it gets none. */
+export const withJobCounts = <Status extends Fields>(status: Status): Status =>
+  status.jobDetails === undefined ? { ...countJobs(status), ...status } : status;
+
+/** Returns the most detailed of the stored counts, as the printer column does. */
+export const storedJobCountsOf = ({ jobCounts, jobResults, progress }: Fields = {}): string | undefined =>
+  jobCounts ?? jobResults ?? progress;
+
+/** Returns the counts to show, such as `4/4 jobs` or `1/4 jobs, 1 failed, 2 skipped`. */
+export const jobCountsOf = (status: Fields = {}): string | undefined =>
+  storedJobCountsOf(withJobCounts(status))?.replace(/^\d+\/\d+/, "$& jobs");
 
 const wasSkipped = (job: JobStatus): boolean =>
-  job.phase === "Skipped" && job.instances === undefined && job.reason !== "LeftOut" && !wasCancelled(job);
+  job.phase === "Skipped" && job.reason !== "LeftOut" && !wasCancelled(job);
 
 /**
  * Returns the message of a step. For a rejected gate, the message starts with the user: `rejected by ann: not today`.

@@ -3,8 +3,7 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { countedJobs } from "#api/workflows/shown-jobs.ts";
-import { jobResultsOf } from "#api/workflows/summary.ts";
+import { withJobCounts } from "#api/workflows/summary.ts";
 import type { Selection, Watchable } from "../protocol.ts";
 import { resourceOf } from "../watchable.ts";
 import type { ResourceAttributes } from "./permissions.ts";
@@ -25,15 +24,13 @@ export function trimForList(resource: Watchable, object: KubeObject): KubeObject
   if (resource === "workflowruns") {
     const { spec, status } = object as WorkflowRun;
     const { jobs: _jobs, github: _github, ...restOfSpec } = spec;
-    const { jobs, outputs: _outputs, ...restOfStatus } = status ?? { phase: "Pending" as const };
+    const { jobs, outputs: _outputs, ...restOfStatus } = withJobCounts(status ?? { phase: "Pending" as const });
     const gates = jobs && openGates(jobs);
-    // Runs of earlier releases have no `jobResults`.
-    const jobResults = jobs && !status?.jobDetails && jobResultsOf(countedJobs(status));
     return {
       ...object,
       metadata,
       spec: restOfSpec,
-      status: { ...restOfStatus, ...gates, ...(jobResults && { jobResults }) },
+      status: { ...restOfStatus, ...gates },
     } as KubeObject;
   }
   if (resource === "runs") {

@@ -15,7 +15,7 @@ import { type ConditionState, findCondition } from "#api/status/conditions.ts";
 import type { Reason } from "#api/status/reasons.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { countedJobs } from "#api/workflows/shown-jobs.ts";
-import { jobResultsOf, waitOf } from "#api/workflows/summary.ts";
+import { countJobs, waitOf } from "#api/workflows/summary.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { jobMachine, jobStatus, newJob, restoreJob } from "../job/machine.ts";
@@ -119,12 +119,12 @@ export function setJobs(
 }
 
 /** Updates the fields that summarize the jobs and the conditions for lists. */
-function summarized({ jobResults: _results, waiting: _waiting, ...fields }: WorkflowRunFields): WorkflowRunFields {
-  const jobResults = jobResultsOf(countedJobs(fields));
+function summarized(old: WorkflowRunFields): WorkflowRunFields {
+  const { jobResults: _results, jobCounts: _counts, waiting: _waiting, ...fields } = old;
   const wait = waitOf(fields);
   return {
     ...fields,
-    ...(jobResults && { jobResults }),
+    ...countJobs(fields),
     ...(wait && { waiting: { ...wait, message: clip(wait.message) } }),
   };
 }

@@ -4,6 +4,7 @@ import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRunPhases } from "#api/workflows/phases.ts";
+import { storedJobCountsOf } from "#api/workflows/summary.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
 import { useObjects } from "../live/objects.ts";
@@ -59,7 +60,7 @@ export const workflowRunColumns = (
         <a href={objectPath("workflows", metadata.namespace, workflowRef.name)}>{workflowRef.name}</a>
       ),
   },
-  { title: "Jobs", wide: true, cell: ({ status }) => status?.jobResults ?? status?.progress },
+  { title: "Jobs", wide: true, cell: ({ status }) => storedJobCountsOf(status) },
   { title: "Duration", wide: true, cell: ({ status }) => <Duration of={status} /> },
   { title: "Started", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];

@@ -221,3 +221,10 @@ test("each matrix instance has a separate gate", async () => {
   });
   expect(await stepOf("deploy.1")).toMatchObject({ phase: "Suspended" });
 });
+
+test("the status counts a skipped gate separately for lists", async () => {
+  await fixture.run("ci", { deploy: { ...deploy(okByDefault), if: "false" }, a: job(["one"]) });
+  await fixture.finish("ci", "a", "one");
+  const { progress, jobResults, jobCounts } = await fixture.status("ci");
+  expect([progress, jobResults, jobCounts]).toEqual(["2/2", undefined, "1/2, 1 skipped"]);
+});

@@ -14,7 +14,7 @@ import { displayPhase, isInQueue, queuedMsOf, runningMsOf } from "#api/workflows
 import { hasEnded } from "#api/workflows/phases.ts";
 import { shownJobs } from "#api/workflows/shown-jobs.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
-import { jobCountsWithSkipsOf, stepMessage, waitOf } from "#api/workflows/summary.ts";
+import { jobCountsOf, stepMessage, waitOf } from "#api/workflows/summary.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
@@ -49,7 +49,7 @@ export interface TreeNode {
  */
 export function treeOf(run: WorkflowRun, now: number, order?: readonly string[], used: UsedRuns = noneUsed): TreeNode {
   const { status } = run;
-  const counts = jobCountsWithSkipsOf(status);
+  const counts = jobCountsOf(status);
   // The progress counts these jobs as finished, which looks as if they had run.
   const leftOut = Object.values(status?.jobs ?? {}).filter(({ reason }) => reason === "LeftOut").length;
   const kept = Object.values(status?.jobs ?? {}).filter(({ origin, instances }) => origin && !instances).length;

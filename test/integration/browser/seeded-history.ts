@@ -4,7 +4,7 @@
  */
 import type { JobStatus, WorkflowRun, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { jobResultsOf } from "#api/workflows/summary.ts";
+import { countJobs } from "#api/workflows/summary.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { withExtensions } from "#apiserver/extensions.ts";
 import { createApiServer } from "#apiserver/index.ts";
@@ -101,7 +101,7 @@ export function matrixJob(id: string, byRegion: Readonly<Record<string, JobStatu
 }
 
 export function finishedWith(jobs: Jobs, seconds = 60): WorkflowRunStatus {
-  const jobResults = jobResultsOf(jobs);
-  const phase = jobResults === undefined ? "Succeeded" : "Failed";
-  return { phase, jobs, ...lasting(seconds), ...(jobResults && { jobResults }) };
+  const counts = countJobs({ jobs });
+  const phase = counts.jobResults === undefined ? "Succeeded" : "Failed";
+  return { phase, jobs, ...lasting(seconds), ...counts };
 }
