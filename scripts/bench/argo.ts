@@ -7,21 +7,18 @@ import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
 import { approximateAmount } from "#api/kubernetes/quantity.ts";
 import { labels } from "#api/labels.ts";
-import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
-import { ignoreNotFound } from "#kube/ignore-not-found.ts";
-import type { ResourceType } from "#kube/resource.ts";
 import { namesOf, wholeNumber } from "../options.ts";
 import { type Comparison, podsWith, secondsOf } from "./argo/comparison.ts";
 import { compareIsolatedJobs } from "./argo/isolated-jobs.ts";
+import { prepareArgo } from "./argo/prepare.ts";
 import { compareProject, projectRows } from "./argo/project.ts";
 import { compareShortSteps, shortStepRows } from "./argo/short-steps.ts";
 import { compareSleepingJobs, sleepingJobRows } from "./argo/sleeping-jobs.ts";
-import { type ArgoSettings, argoWorkflows, dataSharingJobs, withContainerSets } from "./argo/workflows.ts";
+import { argoWorkflows, dataSharingJobs, withContainerSets } from "./argo/workflows.ts";
 import { componentOf } from "./context.ts";
 import { countCpu, largestMemory } from "./cpu.ts";
-import { readInstalledRuntime, type Target } from "./jobs/pools.ts";
+import type { Target } from "./jobs/pools.ts";
 import { connectTo } from "./setup.ts";
 import type { Table } from "./table.ts";
 import { timed } from "./timing.ts";
@@ -43,41 +40,6 @@ export const addOptions = (command: Command): Command =>
     .option("--only <names>", `only measure these rows, separated by commas: ${rows.join(", ")}`, namesOf(rows))
     .option("--project-image <image>", "an image for Argo with Python and the packages of examples/revenue")
     .option("--no-pod-per-step", "skip the slow samples in which Argo starts a Pod for each step");
-
-/**
- * Gives the Pods of Argo the image and the artifact store of the Runtime `bash`, and the permission to report their
- * results.
- */
-async function prepareArgo({ client, namespace }: Target, cleanup: AsyncDisposableStack): Promise<ArgoSettings> {
-  const name = `argo-benchmark-${process.pid}`;
-  async function create<T extends KubeObject>(resource: ResourceType<T>, fields: object): Promise<void> {
-    await client.of(resource).create({ metadata: { namespace, name }, ...fields } as T);
-    cleanup.defer(async () => void (await client.of(resource).delete({ namespace, name })));
-  }
-  const { image, spec } = await readInstalledRuntime({ client, namespace }, "bash");
-  const { bucket, endpoint, credentialsSecretName } = spec.artifactStore?.s3 ?? {};
-  if (endpoint === undefined || credentialsSecretName === undefined)
-    throw new Error('Runtime "bash" does not use the included store');
-
-  const rule = { apiGroups: [argoWorkflows.group], resources: ["workflowtaskresults"], verbs: ["create", "patch"] };
-  await create(serviceAccounts, {});
-  await create({ ...roleBindings, kind: "Role", plural: "roles" }, { rules: [rule] });
-  await create(roleBindings, {
-    roleRef: { apiGroup: roleBindings.group, kind: "Role", name },
-    subjects: [{ kind: "ServiceAccount", name, namespace }],
-  });
-  // A rule that selected Argo's Pods would make each new Pod wait until the rule covers it.
-  const podSelector = { matchLabels: { [labels.name]: "artifact-store" } };
-  await create(networkPolicies, { spec: { podSelector, ingress: [{}] } });
-  const s3 = {
-    bucket,
-    endpoint: new URL(endpoint).host,
-    insecure: true,
-    accessKeySecret: { name: credentialsSecretName, key: "AWS_ACCESS_KEY_ID" },
-    secretKeySecret: { name: credentialsSecretName, key: "AWS_SECRET_ACCESS_KEY" },
-  };
-  return { image, serviceAccountName: name, s3 };
-}
 
 /** CPU time and memory are known only for processes on this machine. */
 async function addIdleCost(target: Target, table: Table): Promise<void> {
@@ -118,8 +80,6 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
       "Argo needs an image for the pandas project. Pass --project-image, or select other rows with --only.",
     );
   const target = { client: connectTo(cleanup).client, namespace };
-  if ((await ignoreNotFound(target.client.of(argoWorkflows).list({ namespace, limit: 1 }))) === undefined)
-    throw new Error("The cluster does not have Argo Workflows. See docs/reference/benchmarks.md for its settings.");
   const settings = await prepareArgo(target, cleanup);
   const record: Comparison["record"] = (name, seconds, details) => {
     const ratio = details?.floor ? ` (ratio ${(seconds / details.floor).toFixed(2)})` : "";

@@ -16,6 +16,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   artifacts: () => import("./artifacts.ts"),
   console: () => import("./console.ts"),
   containment: () => import("./containment.ts"),
+  defaults: () => import("./defaults.ts"),
   e2b: () => import("./e2b.ts"),
   functions: () => import("./functions.ts"),
   interpreter: () => import("./interpreter.ts"),

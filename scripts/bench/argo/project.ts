@@ -51,7 +51,7 @@ const jobs: readonly ProjectJob[] = [
 ];
 
 /** The code is inline in the Workflow, so an edit needs no image build, upload or download. */
-function specOf(directory: string, settings: ArgoSettings): object {
+export function projectSpecOf(directory: string, settings: ArgoSettings): object {
   const { image, serviceAccountName } = settings;
   const tasks = jobs.map(({ name, dependencies }) => ({ name, template: name, dependencies }));
   const templates = jobs.map(({ name, script, args, inputs, output }) => ({
@@ -81,7 +81,7 @@ function specOf(directory: string, settings: ArgoSettings): object {
 export async function compareProject(comparison: Comparison, cleanup: AsyncDisposableStack): Promise<void> {
   const { namespace, settings, repeats, isSelected, record } = comparison;
   const project = await copyRevenueProject(cleanup, namespace);
-  const runWithArgo = () => secondsOf(comparison, argoWorkflows, specOf(project.directory, settings));
+  const runWithArgo = () => secondsOf(comparison, argoWorkflows, projectSpecOf(project.directory, settings));
   async function compare(title: string): Promise<void> {
     const floor = await project.run();
     record(`${title}, kruntimes`, floor);

@@ -24,14 +24,19 @@ const kubernetesJobs: ResourceType<KubernetesJob> = {
  * The fastest ordinary setup: an Indexed Job whose Pods have no volumes, and run all steps in one container of a pulled
  * image.
  */
-function specOf(jobs: readonly SleepingJob[], parallelism: number, image: string): object {
+function specOf(
+  jobs: readonly SleepingJob[],
+  parallelism: number,
+  image: string,
+  requests: Workload["requests"] = { cpu: "100m" },
+): object {
   const scripts = jobs.map(scriptOf);
   const container = {
     name: "job",
     image,
     imagePullPolicy: "IfNotPresent",
     command: ["bash", "-ec", 'shift "$JOB_COMPLETION_INDEX"; eval "$1"', "job", ...scripts],
-    resources: { requests: { cpu: "100m" } },
+    resources: { requests },
     securityContext: {
       runAsNonRoot: true,
       allowPrivilegeEscalation: false,
@@ -56,7 +61,7 @@ export async function runAsKubernetesJobs(
 ): Promise<number> {
   const api = client.of(kubernetesJobs);
   async function runUntil(state: "ready" | "succeeded", jobs: readonly SleepingJob[], slots: number): Promise<void> {
-    const spec = specOf(jobs, slots, image);
+    const spec = specOf(jobs, slots, image, workload.requests);
     const { metadata } = await api.create({ metadata: { namespace, generateName: "bench-" }, spec });
     cleanup.defer(async () => {
       await api.delete(metadata, { propagationPolicy: "Background" });

@@ -11,13 +11,18 @@ export interface Workload {
   /** Jobs that are already running, and that each occupy a slot. They are not measured. */
   readonly background?: readonly SleepingJob[];
   readonly startsFromZero?: boolean;
+  /** The number of jobs that can run at the same time. It defaults to the slots of the benchmark's pool. */
+  readonly slots?: number;
+  /** What each Pod of a Kubernetes Job requests. It defaults to the CPU request of the installed Runtimes. */
+  readonly requests?: Readonly<Record<string, string>> | undefined;
 }
 
 export const defaultSeed = 1;
 export const podCount = 4;
 export const slotsPerPod = 2;
 
-export const freeSlots = ({ background = [] }: Workload): number => podCount * slotsPerPod - background.length;
+export const freeSlots = ({ background = [], slots = podCount * slotsPerPod }: Workload): number =>
+  slots - background.length;
 
 export const copies = <T>(count: number, value: T): T[] => Array.from({ length: count }, () => value);
 
