@@ -98,6 +98,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     "controllers/{scheduler,persistent-workspace,workflow-run/job}/**",
     "runtime/{agent/storage,executor/usage}/**",
   ),
+  ...clusterSuite("shared-nodes", "controllers/{runtime-pool,scheduler}/**"),
   ...clusterSuite("long-logs", "{runtime,runtime/agent,sdk/typescript}/logs/**", "extension-api/*logs/**"),
   ...clusterSuite("power-failure", ...recovery, "controllers/{runtime-pool,run-recovery}/**", "lib/agent-link/**"),
   ...clusterSuite("gvisor", "{runtime,lib/files,controllers/runtime-pool}/**"),

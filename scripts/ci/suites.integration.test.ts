@@ -21,6 +21,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   "large-workspaces": ["runtime/agent/storage/save-schedule.ts", "controllers/runtime-pool/cordon.ts"],
   "large-artifacts": ["lib/stores/s3/store.ts", "runtime/agent/artifacts/transfer.ts"],
   placement: ["controllers/scheduler/engine.ts", "runtime/agent/storage/reclaimer.ts"],
+  "shared-nodes": ["controllers/runtime-pool/autoscale.ts", "controllers/scheduler/explain.ts"],
   "long-logs": ["runtime/agent/logs/log-keeper.ts", "extension-api/logs/service.ts"],
   "power-failure": ["kube/lease.ts", "controllers/runtime-pool/stuck-pods.ts"],
   gvisor: ["runtime/executor/process.ts", "test/cluster/gvisor.sh"],

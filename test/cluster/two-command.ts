@@ -24,18 +24,27 @@ interface Values {
  */
 export async function install(
   purpose: string,
+  values: Values,
+  prepareNamespace?: (namespace: string) => Promise<void>,
+): Promise<string> {
+  if (!keepsInstallation || !(await isPrepared())) {
+    script("install-cluster.sh", "prepare-single-node");
+    script("install-cluster.sh", "store-image");
+    await joinNodes();
+    await kubectl(["wait", "--for=delete", "namespace/kruntimes", "--timeout=5m"]);
+  }
+  return await addNamespace(purpose, values, prepareNamespace);
+}
+
+/** Runs `install.sh` for another namespace, after `install` has prepared the cluster. */
+export async function addNamespace(
+  purpose: string,
   { runtimes = {}, platform = {} }: Values,
   prepareNamespace?: (namespace: string) => Promise<void>,
 ): Promise<string> {
   await using shell = await PageShell.open({}, {});
   await shell.run(`export KUBECONFIG='${inject("kubeconfig")}' PATH='${inject("programs")}':"$PATH"`);
-  const isReused = keepsInstallation && (await isPrepared());
-  if (!isReused) script("install-cluster.sh", "prepare-single-node");
   const [repository, tag] = script("install-cluster.sh", "store-image").split(":");
-  if (!isReused) {
-    await joinNodes();
-    await shell.run("kubectl wait --for=delete namespace/kruntimes --timeout=5m");
-  }
   const { name: namespace } = await testNamespace(purpose);
   await prepareNamespace?.(namespace);
   await shell.writeFile("store.json", JSON.stringify({ artifacts: { included: { image: { repository, tag } } } }));
