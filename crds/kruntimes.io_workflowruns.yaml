@@ -1573,7 +1573,7 @@ spec:
                   type: string
                   maxLength: 64
                 waiting:
-                  description: Set while the run or a job is waiting for a Runtime, a workspace or a concurrency group.
+                  description: Set while the run or a job is waiting for a Runtime, a Pod, a workspace or a concurrency group.
                   type: object
                   required:
                     - reason

@@ -668,7 +668,10 @@ export const WorkflowRunStatus = Type.Object(
           reason: Type.String({ description: "Machine-readable reason for the wait.", maxLength: 63 }),
           message: Type.String({ description: "Which job is waiting, and why.", maxLength: 4096 }),
         },
-        { description: "Set while the run or a job is waiting for a Runtime, a workspace or a concurrency group." },
+        {
+          description:
+            "Set while the run or a job is waiting for a Runtime, a Pod, a workspace or a concurrency group.",
+        },
       ),
     ),
     outputs: Values("Outputs of the Workflow."),

@@ -104,6 +104,10 @@ const waiting = {
     "All of the Runtime's Pods are full, or too small for the request.",
     "Wait for other Runs to finish, or increase the Runtime's spec.replicas, autoscaling.maxReplicas or capacity.resources. If the request can never fit, lower resources.requests.",
   ],
+  Unschedulable: [
+    "The Run needs a new Pod, but no node has capacity for that Pod, or the Pod exceeds a ResourceQuota.",
+    "Read Kubernetes' explanation in the message. Wait for other work to finish, add nodes, increase the quota, or lower resources.requests.",
+  ],
   WorkspaceNotFound: ["The specified workspace does not exist.", "Create the PersistentWorkspace."],
   WorkspaceNotBound: ["The workspace is not bound to a Pod yet.", "Wait until the Runtime has a ready Pod."],
   WorkspaceReleased: ["The workspace is being deleted.", "Create a new workspace."],
@@ -322,6 +326,10 @@ const workflow = {
   RunCompleted: ["All jobs completed successfully.", "No action is needed."],
   Failed: ["The object failed without a more specific reason.", "See the status message for the cause."],
   InProgress: ["The object has not finished or become ready yet.", "No action is needed."],
+  RequestTooLarge: [
+    "A job requests more than any Pod of its Runtime can offer.",
+    "Lower resources.requests in a new run, or raise the setting of the Runtime that the message names.",
+  ],
   WorkspaceCapacity: ["A job is waiting for its workspace to become available.", "Check the Runtime's Pods."],
   WorkspaceAvailable: ["The workspaces of all running jobs are available.", "No action is needed."],
 } as const;

@@ -27,3 +27,16 @@ test("a job without a Runtime takes precedence over a concurrency group, until t
   });
   expect(waitOf({ concurrency, jobs: { a: { ...job, phase: "Cancelled" } } })?.reason).toBe("WaitsForGroup");
 });
+
+test.each([
+  { reasons: ["InsufficientCapacity", "BackingOff", "InstallingDependencies"], shown: undefined },
+  { reasons: ["InsufficientCapacity", "NoReadyPods"], shown: 1 },
+  { reasons: ["NoReadyPods", "Unschedulable"], shown: 1 },
+  { reasons: ["Unschedulable", "RequestTooLarge", "RequestTooLarge"], shown: 1 },
+  { reasons: ["RequestTooLarge", "RuntimeNotFound"], shown: 1 },
+])("of the jobs that wait with $reasons, lists show job $shown", ({ reasons, shown }) => {
+  const jobs = reasons.map((reason): JobStatus => ({ phase: "Running", reason, message: "why" }));
+  expect(waitOf({ jobs: Object.fromEntries(jobs.entries()) })).toEqual(
+    shown && { reason: reasons[shown], message: `job ${shown}: why` },
+  );
+});

@@ -4,6 +4,7 @@
  */
 import { withoutUndefined } from "#util/json.ts";
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "../kinds/workflow-run.ts";
+import type { Reason } from "../status/reasons.ts";
 import { hasEnded } from "./phases.ts";
 import { countedJobs } from "./shown-jobs.ts";
 
@@ -69,25 +70,49 @@ export const stepMessage = ({
 }: Pick<StepStatus, "gate"> & { message?: string | undefined }): string | undefined =>
   gate?.rejectedBy === undefined ? message : `rejected by ${gate.rejectedBy}: ${message}`;
 
+/** The waits that a person may have to end, with the most certain one first. */
+const stuckReasons = ["RuntimeNotFound", "RequestTooLarge", "Unschedulable"] as const satisfies Reason[];
+
+/** Whether work with this reason cannot start, as opposed to waiting for its turn or for a Pod that is starting. */
+export const isStuck = (reason: string | undefined): boolean => stuckReasons.some((each) => each === reason);
+
+type Wait = Fields["waiting"];
+
 /**
- * Returns what a run is waiting for: a Runtime, a concurrency group or a job's workspace. The phases do not show this.
+ * Returns what a run is waiting for: a Runtime, a Pod, a concurrency group or a job's workspace. The phases do not show
+ * this.
  */
-export function waitOf({ jobs = {}, concurrency, conditions }: Fields): Fields["waiting"] {
-  const [id, stuck] =
-    Object.entries(jobs).find(([, job]) => job.reason === "RuntimeNotFound" && !hasEnded(job.phase)) ?? [];
-  if (stuck !== undefined) return { reason: "RuntimeNotFound", message: `job ${id}: ${stuck.message}` };
+export function waitOf({ jobs = {}, concurrency, conditions }: Fields): Wait {
+  const waits = jobWaitsOf(jobs);
+  function jobWait(matches: (wait: JobWait) => boolean): Wait {
+    const wait = waits.find(matches);
+    return wait && { reason: wait.reason, message: `job ${wait.id}: ${wait.message}` };
+  }
+  const stuck = stuckReasons.map((reason) => jobWait((wait) => wait.reason === reason)).find(Boolean);
+  if (stuck !== undefined) return stuck;
   const workspace = conditions?.find(({ type, status }) => type === "WorkspaceReady" && status === "False");
   const { job, message } = concurrency?.find(({ phase }) => phase === "Pending") ?? {};
   // A missing Runtime comes first, because that wait does not end until someone acts.
   if (message !== undefined && workspace?.reason !== "RuntimeNotFound")
     return { reason: "WaitsForGroup", message: job === undefined ? message : `job ${job}: ${message}` };
-  return workspace ? { reason: workspace.reason, message: workspace.message } : batchWaitOf(jobs);
+  if (workspace !== undefined) return { reason: workspace.reason, message: workspace.message };
+  return jobWait(({ isBatch, reason }) => isBatch || reason === "NoReadyPods");
 }
 
-function batchWaitOf(jobs: Readonly<Record<string, JobStatus>>): Fields["waiting"] {
-  for (const [id, { phase, batchName, reason, message }] of Object.entries(jobs)) {
-    if (phase === "Running" && batchName !== undefined && reason !== undefined)
-      return { reason, message: `job ${id}: ${message}` };
-  }
-  return undefined;
+interface JobWait {
+  readonly id: string;
+  readonly reason: string;
+  readonly message: string | undefined;
+  /** Whether the reason comes from a running Batch. */
+  readonly isBatch: boolean;
+}
+
+function jobWaitsOf(jobs: Readonly<Record<string, JobStatus>>): JobWait[] {
+  const isRunning = ({ phase }: JobStatus | Pick<StepStatus, "phase">) => phase === "Running";
+  return Object.entries(jobs).flatMap(([id, job]) => {
+    if (hasEnded(job.phase)) return [];
+    // A job repeats the reason of its current step, but not the reason of a step inside an Action.
+    const { reason, message } = job.steps?.find(isRunning)?.steps?.find(isRunning) ?? job;
+    return reason === undefined ? [] : { id, reason, message, isBatch: isRunning(job) && job.batchName !== undefined };
+  });
 }

@@ -35,7 +35,7 @@ export type ChildName = { workflowRunName: string } | { batchName: string };
 
 export interface ChildProgress {
   readonly startTime: string;
-  /** Set while a Batch cannot start any of its items. */
+  /** Set while a Batch cannot start any of its items, or a job of a called Workflow cannot start. */
   readonly wait?: { readonly reason: string; readonly message: string };
 }
 
@@ -134,7 +134,7 @@ export const jobWorkflowMachine = setup({
     isAlreadyReported: ({ context }) => context.status.reason === "RuntimeNotFound",
     /** The child is not recorded as existing yet, or its reason for waiting has changed. */
     childStatusChanged: ({ context: { status } }, { wait }: ChildProgress) =>
-      status.startTime === undefined || status.reason !== wait?.reason,
+      status.startTime === undefined || status.reason !== wait?.reason || status.message !== wait?.message,
   },
 }).createMachine({
   id: "job-workflow",
@@ -224,7 +224,7 @@ export const jobWorkflowMachine = setup({
         CHILD_SEEN: {
           guard: { type: "childStatusChanged", params: ({ event }) => event },
           actions: write(recordProgress),
-          description: "The child exists. If a Batch is waiting for its Runtime, the job reports why.",
+          description: "The child exists. If its work cannot start, the job reports why.",
           meta: { writer: "controller" },
         },
       },

@@ -1,8 +1,9 @@
 import type { Batch } from "#api/kinds/batch.ts";
-import { nameColumn, ObjectList } from "../parts/object-list.tsx";
+import { ObjectList } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
+import { nameAndWaitColumn } from "../parts/wait-line.tsx";
 
 export const phaseOf = ({ status }: Batch): string => status?.phase ?? "Pending";
 
@@ -30,7 +31,7 @@ export function BatchProgress({ of: { status } }: { readonly of: Batch }) {
 }
 
 const columns: readonly Column<Batch>[] = [
-  nameColumn("batches"),
+  nameAndWaitColumn("batches", "Running"),
   { title: "Phase", cell: (batch) => <Phase phase={phaseOf(batch)} /> },
   { title: "Progress", wide: true, cell: (batch) => <BatchProgress of={batch} /> },
   { title: "Failed", cell: ({ status }) => count(status?.failed) },

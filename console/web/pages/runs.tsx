@@ -3,14 +3,15 @@ import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { runPhases } from "#api/runs/phases.ts";
 import { objectPath, runPath } from "../model/paths.ts";
-import { LinkedFilter, nameColumn, ObjectList } from "../parts/object-list.tsx";
+import { LinkedFilter, ObjectList } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
+import { nameAndWaitColumn } from "../parts/wait-line.tsx";
 
 export const runColumns: readonly Column<Run>[] = [
   { title: "Phase", cell: ({ status }) => <Phase phase={status?.phase ?? "Pending"} /> },
-  nameColumn("runs"),
+  nameAndWaitColumn("runs", "Pending"),
   {
     title: "Runtime",
     wide: true,

@@ -4,7 +4,7 @@ import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRunPhases } from "#api/workflows/phases.ts";
-import { storedJobCountsOf } from "#api/workflows/summary.ts";
+import { isStuck, storedJobCountsOf } from "#api/workflows/summary.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
 import { useObjects } from "../live/objects.ts";
@@ -30,6 +30,7 @@ import { RetryRuns } from "../parts/retry-runs.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
 import { Commit, TriggerFacts } from "../parts/trigger.tsx";
+import { WaitLine } from "../parts/wait-line.tsx";
 
 export const workflowRunColumns = (
   gates: ReturnType<typeof waitingGates>,
@@ -78,9 +79,7 @@ function Name({ run, gates, waits, isRetried }: NameProps) {
   const title = run.status?.displayName;
   const [gate] = gates;
   const parent = parentOf(run);
-  // This wait does not end until someone acts.
-  const stuck = waits.find(({ reason }) => reason === "RuntimeNotFound");
-  const wait = stuck ?? waits[0];
+  const wait = waits.find(({ reason }) => isStuck(reason)) ?? waits[0];
   // The page of a run also shows the gates of the Workflows that it calls.
   const gatePath = gate?.run === run ? runPath(namespace, name, gate.job, gate.step) : runPath(namespace, name);
   return (
@@ -112,11 +111,7 @@ function Name({ run, gates, waits, isRetried }: NameProps) {
           {gates.length > 1 ? `${gates.length} gates` : "Gate"}: {gate.message ?? `${gate.job}/${gate.step}`}
         </a>
       )}
-      {wait !== undefined && (
-        <a class={stuck ? "waits stuck" : "waits"} href={runPath(namespace, name)} title={wait.message}>
-          {stuck ? "Stuck" : "Waiting"}: {wait.message}
-        </a>
-      )}
+      <WaitLine wait={wait} href={runPath(namespace, name)} />
     </>
   );
 }

@@ -74,8 +74,12 @@ function waitsForFullPool(context: RunContext, run: Run): boolean {
   if (runtime === undefined || run.status?.phase === "Running" || !isUnplaced(context, run)) return false;
   const maxReplicas = autoscalingOf(runtime.spec)?.maxReplicas ?? 0;
   if ((runtime.status?.desiredReplicas ?? 0) < maxReplicas) return false;
-  return (run.status?.reason ?? "InsufficientCapacity") === "InsufficientCapacity";
+  return lacksCapacity(run.status?.reason ?? "InsufficientCapacity");
 }
+
+/** Whether a Run's reason means that the pool, the cluster or a quota is full. */
+export const lacksCapacity = (reason: string | undefined): boolean =>
+  reason === "InsufficientCapacity" || reason === "Unschedulable";
 
 /** Whether the Run chooses the Pod of its job. */
 export function isUnplaced(context: RunContext, run: Run): boolean {

@@ -42,7 +42,8 @@ function waitOfBatch({ metadata, spec, status }: Batch, context: JobContext): Ch
   const reason = status?.phase === "Running" ? status.reason : undefined;
   if (reason === undefined || reason === "BackingOff") return undefined;
   const neverFitsReason = whyNeverFits(spec, context.runtimeOf(spec.runtime));
-  if (neverFitsReason !== undefined) return { reason: "InsufficientCapacity", message: neverFitsReason };
+  if (neverFitsReason !== undefined) return { reason: "RequestTooLarge", message: neverFitsReason };
+  if (reason === "Unschedulable") return { reason, message: `Batch ${metadata.name}: ${status?.message}` };
   return { reason, message: `Batch ${metadata.name} is waiting for Runtime ${spec.runtime} (${reason})` };
 }
 

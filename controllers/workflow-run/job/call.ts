@@ -2,9 +2,12 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { FailureCause } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { isStuck } from "#api/workflows/summary.ts";
+import type { ChildProgress } from "#machines/job-workflow/machine.ts";
 import { firstFailure, isUnsuccessful, wasInterrupted } from "#machines/work/derive.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { jsonEqual } from "#util/json.ts";
+import { clip } from "#util/text.ts";
 import { resolveReference } from "#workflows/artifacts/artifacts.ts";
 import { type ChildWorkflowRunInput, childWorkflowRun } from "#workflows/children/workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -30,6 +33,7 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
       child: childWorkflowRun({ ...identity, workflow, inputs: callInputs.inputs, caller: callInputs.caller }),
     };
   },
+  wait: waitOfCall,
   failures: (child, { relatives }) => failuresIn(child, relatives?.() ?? []),
   earlierChild(context) {
     const child = ifOwned(context.children.get(calledRunName(context.jobStatus) ?? ""));
@@ -46,6 +50,13 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
     return { ...status, succeeded: status.phase === "Succeeded", noRetry };
   },
 };
+
+/** Ordinary waits appear only in the called run, because each change would also write the status of every caller. */
+function waitOfCall({ metadata, status }: WorkflowRun): ChildProgress["wait"] {
+  const wait = status?.waiting;
+  if (wait === undefined || !isStuck(wait.reason)) return undefined;
+  return { reason: wait.reason, message: clip(`WorkflowRun ${metadata.name}, ${wait.message}`) };
+}
 
 function failuresIn({ status }: WorkflowRun, relatives: readonly WorkflowRun[]): FailureCause[] {
   const failed = Object.values(status?.jobs ?? {}).filter(

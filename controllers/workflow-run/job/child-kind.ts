@@ -37,8 +37,8 @@ export interface ChildKind<T extends Child = Child> {
   build(context: JobContext, work: JobPlan["work"], job: JobFields): BuiltChild<T>;
   /** Returns the name of an earlier child that the job can continue, instead of creating a new one. */
   earlierChild?(context: JobContext): string | undefined;
-  /** Returns why the child cannot make progress. A child WorkflowRun reports that in its own `status.waiting`. */
-  wait?(child: T, context: JobContext): ChildProgress["wait"];
+  /** Returns why the child cannot make progress. */
+  wait(child: T, context: JobContext): ChildProgress["wait"];
   /** Returns the causes of a child's failure, for a `retry` that selects reasons or exit codes. */
   failures?(child: T, observed: ObservedState): FailureCause[];
   /** Returns the child's result, or undefined if the child has not finished. */

@@ -88,7 +88,7 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
     // `creationTimestamp` has only whole seconds.
     const childStart = child.status?.startTime ?? child.metadata.creationTimestamp ?? timestamp(since);
     const startTime = isContinued ? timestamp(context.now) : childStart;
-    const wait = kindOf(context).wait?.(child, context);
+    const wait = kindOf(context).wait(child, context);
     return { startTime, ...(wait && { wait }) };
   },
 };

@@ -14,7 +14,7 @@ import { keptFiles } from "#workflows/children/workspace.ts";
 import { recordChildAfterMs } from "../children/observe.ts";
 import { firstSeen, ifOwned } from "../run/context.ts";
 import type { StepContext } from "../step/context.ts";
-import { isUnplaced } from "./backlog.ts";
+import { isUnplaced, lacksCapacity } from "./backlog.ts";
 import { type JobContext, jobTimeoutMs, storedJob } from "./context.ts";
 
 export function observeQueue(context: JobContext, job: JobFields): QueueFacts | undefined {
@@ -98,7 +98,7 @@ function waitOf(context: JobContext, { spec, status }: Run): QueueFacts["waitsFo
   const workspace = ifOwned(context.workspaces.get(spec.workspace?.name ?? ""));
   if (workspace !== undefined && isDedicated(workspace))
     return workspace.status?.reason === "InsufficientCapacity" ? "OtherWork" : "PodStart";
-  if (status?.reason === "InsufficientCapacity") return "OtherWork";
+  if (lacksCapacity(status?.reason)) return "OtherWork";
   const hasPods = (runtime.status?.readyReplicas ?? 0) > 0;
   return hasPods && transientReasons.includes(status?.reason) ? "OtherWork" : "PodStart";
 }

@@ -40,7 +40,12 @@ import {
 } from "./workspace.ts";
 
 /** A longer timeout does not help a job that waits for one of these reasons, so its failure names the cause. */
-const reasonsWithoutPod: readonly (string | undefined)[] = ["RuntimeNotFound", "NoReadyPods", "InsufficientCapacity"];
+const reasonsWithoutPod: readonly (string | undefined)[] = [
+  "RuntimeNotFound",
+  "NoReadyPods",
+  "InsufficientCapacity",
+  "RequestTooLarge",
+];
 
 /** The observers of a job with steps. */
 export const jobObservers: Observers<typeof jobMachine, JobContext> = {

@@ -146,6 +146,6 @@ function observeProgress(context: StepContext, run: Run) {
     // The scheduler only sees a workspace that is lost or missing.
     ...(waits && isMoving(context) && { reason: "WorkspaceInTransfer", message: moving }),
     ...(failing !== undefined && { reason: "WorkspaceInTransfer", message: budgetOf(context).clip(failing) }),
-    ...(neverFitsReason !== undefined && { reason: "InsufficientCapacity", message: neverFitsReason }),
+    ...(neverFitsReason !== undefined && { reason: "RequestTooLarge", message: neverFitsReason }),
   };
 }

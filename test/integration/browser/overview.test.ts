@@ -71,6 +71,11 @@ test("the list shows failed jobs, stuck runs, nested gates and called workflows"
   await page.locator(".run-head").getByText("RuntimeNotFound").waitFor();
 });
 
+test("the list of Runs shows why a Run cannot start", async () => {
+  const page = await open("runs");
+  await page.getByText("Stuck: there is no Runtime bahs in namespace default").first().waitFor();
+});
+
 test("a rejected gate names the user", async () => {
   const page = await open("workflowruns/denied/a/ask");
   await page.getByText("1/4 jobs, 3 failed").waitFor();

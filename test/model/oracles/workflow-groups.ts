@@ -105,7 +105,10 @@ export const jobMatrixOracle = deciding(
 const isObserved = (before: Status) => has(before, "startTime");
 const hasNames = (status: Status) => number(status.collision) < 100;
 
-const waitReason = (event: Move["event"]) => (field(event, "wait") as Status | undefined)?.reason;
+function reportsWait({ reason, message }: Status, event: Move["event"]): boolean {
+  const wait = field(event, "wait") as Status | undefined;
+  return reason === wait?.reason && message === wait?.message;
+}
 
 const jobWorkflowRules: Oracle = {
   terminal: ends,
@@ -126,7 +129,7 @@ const jobWorkflowRules: Oracle = {
     Queued: always("CANCEL", "SLOTS_SEEN", "RUNTIME_MISSING", "DUE"),
     Running: {
       ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "NAME_TAKEN", "CANCEL", "CHILD_REFUSED", "CHILD_MISSING"),
-      CHILD_SEEN: (before, event) => !isObserved(before) || before.reason !== waitReason(event),
+      CHILD_SEEN: (before, event) => !isObserved(before) || !reportsWait(before, event),
     },
     Stopping: always("CHILD_ENDED", "CHILD_MISSING"),
   },
@@ -150,8 +153,7 @@ const jobWorkflowRules: Oracle = {
       ...group(move),
       "a job without its Runtime reports why it waits":
         event.type !== "RUNTIME_MISSING" || after.reason === "RuntimeNotFound",
-      "a job reports exactly what its child waits for":
-        event.type !== "CHILD_SEEN" || after.reason === waitReason(event),
+      "a job reports exactly what its child waits for": event.type !== "CHILD_SEEN" || reportsWait(after, event),
       "a continued child is not created":
         event.type !== "DUE" || effects.includes("createChild") === !field(event, "startTime"),
       "a running job names its child": !isActive(after) || has(after, "workflowRunName") !== has(after, "batchName"),

@@ -288,7 +288,7 @@ testCombinations(
 testCombinations(
   "when a Batch started, and what it waits for",
   {
-    reason: [undefined, "BackingOff", "NoReadyPods"],
+    reason: [undefined, "BackingOff", "NoReadyPods", "Unschedulable"],
     phase: ["Pending", "Running"],
     isTooLarge: booleans,
     known: ["startTime", "creationTimestamp", "nothing"],
@@ -307,15 +307,16 @@ testCombinations(
     );
 
     const startedMsAgo = isContinued ? 0 : { startTime: 3000, creationTimestamp: 4000, nothing: 1000 }[known];
-    const wait = isTooLarge
-      ? { reason: "InsufficientCapacity", message: containing("can never fit") }
-      : { reason, message: "Batch child is waiting for Runtime bash (NoReadyPods)" };
+    const message =
+      reason === "Unschedulable" ? "Batch child: Pod p" : "Batch child is waiting for Runtime bash (NoReadyPods)";
+    const wait = isTooLarge ? { reason: "RequestTooLarge", message: containing("can never fit") } : { reason, message };
+    const waits = phase === "Running" && (reason === "NoReadyPods" || reason === "Unschedulable");
     return {
       statechart,
       status: { phase: "Running", attempt: 2, batchName: "child", ...(isContinued && { opened: continued }) },
       objects: { plan: planWith(batch()), observed: { batches, firstSeenTimes: new Map([["child", now - 1000]]) } },
       reports: {
-        CHILD_SEEN: { startTime: ago(startedMsAgo), ...(phase === "Running" && reason === "NoReadyPods" && { wait }) },
+        CHILD_SEEN: { startTime: ago(startedMsAgo), ...(waits && { wait }) },
       },
     };
   },

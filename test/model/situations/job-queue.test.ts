@@ -79,6 +79,7 @@ interface Wait {
 
 const waits = {
   "a full pool": { run: full, waitsFor: "OtherWork" },
+  "a full cluster or quota": { run: { phase: "Pending", reason: "Unschedulable" }, waitsFor: "OtherWork" },
   "a missing Runtime": { run: full, hasRuntime: false, waitsFor: "Runtime" },
   "a request that fits": { run: full, requests: { runs: 2, memory: "1Gi" }, waitsFor: "OtherWork" },
   "too much memory": { run: full, requests: { runs: 1, memory: "2Gi" }, waitsFor: "LargerPod" },

@@ -196,7 +196,14 @@ testCombinations(
 testCombinations(
   "a job's timeout, and what the job was waiting for",
   {
-    reason: [undefined, "RuntimeNotFound", "NoReadyPods", "InsufficientCapacity", "WorkspaceNotBound"],
+    reason: [
+      undefined,
+      "RuntimeNotFound",
+      "NoReadyPods",
+      "InsufficientCapacity",
+      "RequestTooLarge",
+      "WorkspaceNotBound",
+    ],
     isGithub: booleans,
     queuedMs: [0, 1],
   },

@@ -106,6 +106,14 @@ testObservers("job-workflow", {
         child(status, { phase: "Running" }, 1000),
         { type: "CHILD_SEEN", startTime },
       ],
+      "the child waits for its turn": (status) => [
+        child(status, { phase: "Running", waiting: { reason: "WaitsForGroup", message: "why" } }, 1000),
+        { type: "CHILD_SEEN", startTime },
+      ],
+      "a job of the child cannot start": (status) => [
+        child(status, { phase: "Running", waiting: { reason: "Unschedulable", message: "why" } }, 1000),
+        { type: "CHILD_SEEN", startTime, wait: { reason: "Unschedulable", message: containing(", why") } },
+      ],
       "the child succeeded": (status) => [
         child(status, { phase: "Succeeded", outputs, startTime }),
         { type: "CHILD_SUCCEEDED", outputs, startTime, now },

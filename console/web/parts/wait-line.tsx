@@ -1,0 +1,38 @@
+import type { KubeObject } from "#api/meta.ts";
+import { isStuck } from "#api/workflows/summary.ts";
+import { objectPath } from "../model/paths.ts";
+import type { Column } from "./table.tsx";
+
+interface Wait {
+  readonly reason?: string | undefined;
+  readonly message?: string | undefined;
+}
+
+/** Shows below a name in a list why the work has not started. */
+export function WaitLine({ wait, href }: { readonly wait: Wait | undefined; readonly href: string }) {
+  if (wait?.reason === undefined) return null;
+  const { reason, message = reason } = wait;
+  return (
+    <a class={isStuck(reason) ? "waits stuck" : "waits"} href={href} title={message}>
+      {isStuck(reason) ? "Stuck" : "Waiting"}: {message}
+    </a>
+  );
+}
+
+/** The name column of a kind whose `status.reason` explains a wait in the given phase. */
+export const nameAndWaitColumn = (
+  resource: string,
+  waitingPhase: string,
+): Column<KubeObject & { readonly status?: Wait & { readonly phase?: string } }> => ({
+  title: "Name",
+  main: true,
+  cell({ metadata: { namespace, name }, status }) {
+    const href = objectPath(resource, namespace, name);
+    return (
+      <>
+        <a href={href}>{name}</a>
+        {status?.phase === waitingPhase && <WaitLine wait={status} href={href} />}
+      </>
+    );
+  },
+});
