@@ -16,6 +16,13 @@ test("the condition of a job before a gate is a switch only in a called Workflow
   expect(switchesOf(jobs).usesInput("review")).toBe(false);
 });
 
+test("any input can reach an artifact from which a called Workflow decides about its gate", () => {
+  const jobs = { check: work, approve: { ...approve, needs: "check", if: "needs.check.outputs.risky" } };
+  const snapshot: Snapshot = { workflows: [{ name: "child", uid: "u", generation: 1, spec: { jobs } }], actions: [] };
+  const call = { uses: "child", needs: "diff", with: { diff: { from: "jobs.diff.artifacts.patch" } } };
+  expect(gateSwitches({ jobs: { diff: work, call } }, snapshot).usesInput("version")).toBe(true);
+});
+
 test.each([
   ["always() && needs.approve.result != 'failure'", true],
   ["!failure()", true],

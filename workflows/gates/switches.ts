@@ -1,12 +1,13 @@
 /**
- * Finds out whether a Retry could switch off a gate with approvers. A *switch* is a value that decides whether the gate
- * asks, or whether later work runs without its approval.
+ * Finds out whether a Retry or a kept result could switch off a gate. A *switch* is a value that decides whether the
+ * gate asks, or whether later work runs without its approval.
  */
 
 import type { Expr } from "@actions/expressions";
 import { Binary } from "@actions/expressions/ast";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { propertiesOf } from "#util/json.ts";
 import { ancestorsOf, buildGraph } from "../compile/graph.ts";
 import {
   canBecomeTrue,
@@ -20,6 +21,8 @@ import {
 import { childrenOf, constantPath } from "../expressions/usage.ts";
 import { objectsIn, sourcesOf, valuesOf } from "../inputs/input-flow.ts";
 import { plainJobs } from "../plain/jobs.ts";
+import type { Templates } from "../plan.ts";
+import { templatesIn } from "../templates/collect-templates.ts";
 import type { Snapshot } from "../templates/snapshot.ts";
 import { gatesPassedByStop, hasStatusFunction, isTooLargeToCheck } from "../warnings/stopped-gates.ts";
 
@@ -33,45 +36,99 @@ export interface GateSwitches {
   readonly canChangeWithoutInputs: boolean;
 }
 
-/** @param root the run's Workflow, or its inline jobs */
+/** Analyzes the gates with approvers. @param root the run's Workflow, or its inline jobs */
 export function gateSwitches(root: WorkflowSpec, snapshot: Snapshot): GateSwitches {
-  /** An entry is undefined if the Workflow has no gate with approvers, at any depth. */
-  const cache = new Map<WorkflowSpec, GateSwitches | undefined>();
+  const workflows = gatedWorkflows(root, templatesIn(snapshot), hasApprovers);
   const allSpecs = [root, ...[...snapshot.workflows, ...snapshot.actions].map(({ spec }) => spec)];
 
-  function calledBy({ uses }: JobSpec): GateSwitches | undefined {
-    const called = snapshot.workflows.find(({ name }) => name === uses);
-    return called && analyze(called.spec);
+  function canChange({ spec, gatedIds, sources }: GatedWorkflow): boolean {
+    const usesAnyInput = sources.some(canContainAnyInput);
+    return (
+      (usesAnyInput ? referencesIn(allSpecs) : sources).some(canContainAttempt) ||
+      (usesAnyInput && objectsIn(allSpecs).some(isUnrestrictedInputGate)) ||
+      isPassedByStop(gatedIds, spec)
+    );
   }
 
-  function analyze(spec: WorkflowSpec): GateSwitches | undefined {
-    if (cache.has(spec)) return cache.get(spec);
-    cache.set(spec, undefined);
-    const gated = Object.entries(spec.jobs).filter(([, job]) => job.steps?.some(hasApprovers) || calledBy(job));
+  return {
+    usesInput: (name) => usesInput(workflows.get(root), name),
+    canChangeWithoutInputs: workflows.values().some((workflow) => workflow !== undefined && canChange(workflow)),
+  };
+}
+
+/** Returns a job with a switch that depends on the result of the given job. Gates without approvers count too. */
+export function jobSwitchedBy(id: string, root: WorkflowSpec, templates: Templates): string | undefined {
+  const { switches = [] } = gatedWorkflows(root, templates, ({ suspend }) => suspend !== undefined).get(root) ?? {};
+  const { graph } = buildGraph(plainJobs(root), "");
+  const nodes = objectsIn(root);
+
+  /** Only a reference to a dependency is precise. A step can compute its outputs from the work of any earlier job. */
+  function dependsOnJob(source: string): boolean {
+    const [context = "", name] = source.split(".");
+    const need = ["needs", "jobs"].includes(context) && graph.order.find((each) => each.toLowerCase() === name);
+    return need ? [need, ...ancestorsOf(need, graph)].includes(id) : canContainAnyInput(source);
+  }
+
+  return switches.find(
+    ({ job, references }) =>
+      ancestorsOf(job, graph).includes(id) && sourcesOf(references, nodes, referencesIn).some(dependsOnJob),
+  )?.job;
+}
+
+type IsGate = (step: Pick<StepSpec, "suspend">) => boolean;
+
+/** What the switches in one job read. */
+interface JobSwitches {
+  readonly job: string;
+  readonly references: readonly string[];
+}
+
+interface GatedWorkflow {
+  readonly spec: WorkflowSpec;
+  /** The jobs that contain a gate, at any depth. */
+  readonly gatedIds: ReadonlySet<string>;
+  readonly switches: readonly JobSwitches[];
+  /** What all switches read, after variables and matrix values have been traced. */
+  readonly sources: readonly string[];
+}
+
+/** Analyzes a Workflow and the Workflows that it calls. An entry is undefined if it has no gate, at any depth. */
+function gatedWorkflows(
+  root: WorkflowSpec,
+  templates: Templates,
+  isGate: IsGate,
+): Map<WorkflowSpec, GatedWorkflow | undefined> {
+  const workflows = new Map<WorkflowSpec, GatedWorkflow | undefined>();
+
+  function calledBy({ uses }: JobSpec): GatedWorkflow | undefined {
+    const called = uses === undefined ? undefined : templates.workflow(uses);
+    return called && analyze(called);
+  }
+
+  function analyze(spec: WorkflowSpec): GatedWorkflow | undefined {
+    if (workflows.has(spec)) return workflows.get(spec);
+    workflows.set(spec, undefined);
+    const gated = Object.entries(spec.jobs).filter(([, job]) => job.steps?.some(isGate) || calledBy(job));
     if (gated.length === 0) return undefined;
     const gatedIds = new Set(gated.map(([id]) => id));
     const switches = [
-      ...gated.flatMap(([, job]) => switchesInJob(job, calledBy(job))),
+      ...gated.map(([id, job]) => ({ job: id, references: switchesInJob(job, calledBy(job), isGate) })),
       ...switchesAround(gatedIds, spec, spec !== root),
     ];
-    const sources = sourcesOf(switches, objectsIn(spec), referencesIn);
-    const usesAnyInput = sources.some(canContainAnyInput);
-    const result = {
-      usesInput: (name: string) => usesAnyInput || sources.includes(`inputs.${name.toLowerCase()}`),
-      canChangeWithoutInputs:
-        (usesAnyInput ? referencesIn(allSpecs) : sources).some(canContainAttempt) ||
-        (usesAnyInput && objectsIn(allSpecs).some(isUnrestrictedInputGate)) ||
-        isPassedByStop(gatedIds, spec) ||
-        gated.some(([, job]) => calledBy(job)?.canChangeWithoutInputs),
-    };
-    cache.set(spec, result);
-    return result;
+    const allReferences = switches.flatMap(({ references }) => references);
+    const workflow = { spec, gatedIds, switches, sources: sourcesOf(allReferences, objectsIn(spec), referencesIn) };
+    workflows.set(spec, workflow);
+    return workflow;
   }
 
-  return analyze(root) ?? { usesInput: () => false, canChangeWithoutInputs: false };
+  analyze(root);
+  return workflows;
 }
 
-const hasApprovers = ({ suspend }: Pick<StepSpec, "suspend">): boolean => suspend?.approvers !== undefined;
+const usesInput = (workflow: GatedWorkflow | undefined, name: string): boolean =>
+  workflow?.sources.some((source) => canContainAnyInput(source) || source === `inputs.${name.toLowerCase()}`) ?? false;
+
+const hasApprovers: IsGate = ({ suspend }) => suspend?.approvers !== undefined;
 
 const isUnrestrictedInputGate = (step: StepSpec): boolean => step.suspend?.outputs !== undefined && !hasApprovers(step);
 
@@ -107,36 +164,44 @@ function isPassedByStop(gated: ReadonlySet<string>, spec: WorkflowSpec): boolean
   return isTooLargeToCheck(jobs, gated) || !gatesPassedByStop(jobs, gated, hasApprovers).next().done;
 }
 
-function switchesInJob(job: JobSpec, called: GateSwitches | undefined): string[] {
+function switchesInJob(job: JobSpec, called: GatedWorkflow | undefined, isGate: IsGate): string[] {
   const { steps = [] } = job;
-  const own = [job, ...steps.filter(hasApprovers)];
-  const laterSteps = steps.slice(steps.findIndex(hasApprovers) + 1);
+  const own = [job, ...steps.filter(isGate)];
+  const laterSteps = steps.slice(steps.findIndex(isGate) + 1);
+  const passed = valuesOf(job.with, (name) => usesInput(called, name));
   return [
     ...own.flatMap(ownCondition),
     ...own.flatMap((each) => referencesOf(parseCondition(each["continue-on-error"]))),
     ...referencesIn(job.strategy?.matrix),
-    ...referencesIn(valuesOf(job.with, (name) => called?.usesInput(name) === true)),
+    ...referencesIn(passed),
+    ...passed.flatMap(artifactOwner),
     ...laterSteps.filter(hasStatusFunction).flatMap(laterCondition),
   ];
+}
+
+/** Returns `jobs.build` for an artifact that is passed as `{from: jobs.build.artifacts.diff}`. */
+function artifactOwner(value: unknown): string[] {
+  const { from } = propertiesOf(value);
+  return typeof from === "string" ? [from.toLowerCase().split(".", 2).join(".")] : [];
 }
 
 /**
  * Some later jobs can run although a gate has not opened. The condition of an earlier job can then skip the gate alone.
  */
-function switchesAround(gated: ReadonlySet<string>, spec: WorkflowSpec, isCalled: boolean): string[] {
+function switchesAround(gated: ReadonlySet<string>, spec: WorkflowSpec, isCalled: boolean): JobSwitches[] {
   const { graph } = buildGraph(plainJobs(spec), "");
-  const switches: string[] = [];
+  const switches: JobSwitches[] = [];
   // A called run succeeds if its gate is skipped, and its caller then continues.
   const bypassed = new Set<string>(isCalled ? gated : []);
   for (const [id, job] of Object.entries(spec.jobs)) {
     const gates = ancestorsOf(id, graph).filter(
       (other) => gated.has(other) && (hasStatusFunction(job) || spec.jobs[other]?.["continue-on-error"]),
     );
-    if (gates.length > 0) switches.push(...[job, ...(job.steps ?? [])].flatMap(laterCondition));
+    if (gates.length > 0) switches.push({ job: id, references: [job, ...(job.steps ?? [])].flatMap(laterCondition) });
     for (const gate of gates) bypassed.add(gate);
   }
   const earlier = new Set([...bypassed].flatMap((id) => ancestorsOf(id, graph)));
-  return [...switches, ...[...earlier].flatMap((id) => ownCondition(spec.jobs[id] ?? {}))];
+  return [...switches, ...[...earlier].map((id) => ({ job: id, references: ownCondition(spec.jobs[id] ?? {}) }))];
 }
 
 type Conditional = Pick<JobSpec, "if">;

@@ -55,14 +55,16 @@ function replacesScheduledInput({ spec }: WorkflowRun, earlier: WorkflowRun): bo
   );
 }
 
-/** Extends an annotation whose items begin with the name of an input. An input with another value is the user's own. */
-function inputMarks(key: string, run: WorkflowRun, earlier: WorkflowRun): Entry {
-  const marksOf = ({ metadata }: WorkflowRun) => metadata.annotations?.[key]?.split(",") ?? [];
-  const isCarriedOver = (mark: string) => {
-    const [input = ""] = mark.split(":");
-    return memberOf(run.spec.inputs, input) === memberOf(earlier.spec.inputs, input);
-  };
+const marksOf = (key: string, { metadata }: WorkflowRun): string[] => metadata.annotations?.[key]?.split(",") ?? [];
 
-  const inherited = marksOf(earlier).filter(isCarriedOver);
-  return [key, inherited.length > 0 ? [...new Set([...inherited, ...marksOf(run)])].join(",") : undefined];
+const inputOf = (mark: string): string => mark.replace(/:.*/, "");
+
+/** Returns the inputs that an annotation marks. Each of its items begins with the name of an input. */
+export const markedInputs = (key: string, run: WorkflowRun): string[] => marksOf(key, run).map(inputOf);
+
+/** Extends an annotation that marks inputs. An input with another value is the user's own. */
+function inputMarks(key: string, run: WorkflowRun, earlier: WorkflowRun): Entry {
+  const isCarriedOver = (input: string) => memberOf(run.spec.inputs, input) === memberOf(earlier.spec.inputs, input);
+  const inherited = marksOf(key, earlier).filter((mark) => isCarriedOver(inputOf(mark)));
+  return [key, inherited.length > 0 ? [...new Set([...inherited, ...marksOf(key, run)])].join(",") : undefined];
 }

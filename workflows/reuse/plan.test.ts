@@ -296,6 +296,162 @@ describe("a cause that --keep cannot override", () => {
   });
 });
 
+describe("a result that can switch off a gate", () => {
+  const risky = "needs.train.outputs.risky == 'yes'";
+  const train = { ...reading("inputs.region"), outputs: { risky: "no" } };
+  const asks = (step = {}): JobSpec => ({ ...gate(), steps: [{ suspend: {}, ...step }] });
+  const afterGate = (condition: string) => job("deploy", { needs: ["train", "approve"], if: condition });
+  const withInput = { inputs: { ask: { default: "" } } };
+  const keepingTrain = (version: Version, results = {}) =>
+    plan({
+      both: { train, ...version },
+      before: { inputs: region("a") },
+      after: { inputs: region("b") },
+      results: { approve: { phase: "Skipped", reason: "ConditionNotMet" }, ...results },
+      reuse: { keep: ["train"] },
+    });
+
+  const cases: Record<string, [Version, decider?: string]> = {
+    "the condition of the gate's job": [{ jobs: { approve: { ...gate(), if: risky } } }],
+    "the condition of a gate with approvers": [
+      { jobs: { approve: asks({ suspend: { approvers: { users: ["ann"] } }, if: risky }) } },
+    ],
+    "a variable": [
+      { jobs: { approve: { ...asks({ if: "env.RISKY" }), env: { RISKY: "${{ needs.train.outputs.risky }}" } } } },
+    ],
+    "a step before the gate": [
+      {
+        jobs: {
+          approve: {
+            ...gate(),
+            steps: [
+              { id: "check", run: "check" },
+              { suspend: {}, if: "steps.check.outputs.risky" },
+            ],
+          },
+        },
+      },
+    ],
+    "a job in between": [
+      {
+        jobs: {
+          rate: job("rate", { needs: "train", outputs: { risky: "${{ needs.train.outputs.risky }}" } }),
+          approve: { ...gate(), needs: "rate", if: "needs.rate.outputs.risky" },
+        },
+      },
+    ],
+    "a matrix": [
+      { jobs: { approve: { ...gate(), strategy: { matrix: "${{ fromJSON(needs.train.outputs.risky) }}" } } } },
+    ],
+    "an input of a called Workflow": [
+      {
+        jobs: { approve: { uses: "called", needs: "train", with: { ask: "${{ needs.train.outputs.risky }}" } } },
+        called: { ...withInput, jobs: { inner: { "runs-on": "bash", if: "inputs.ask", steps: [{ suspend: {} }] } } },
+      },
+    ],
+    "an artifact for a called Workflow": [
+      {
+        jobs: { approve: { uses: "called", needs: "train", with: { diff: { from: "jobs.train.artifacts.diff" } } } },
+        called: {
+          inputs: { diff: { type: "artifact" } },
+          jobs: { inner: { "runs-on": "bash", steps: [{ run: "check" }, { suspend: {}, if: "failure()" }] } },
+        },
+      },
+    ],
+    "the condition of a job after the gate": [
+      { jobs: { approve: gate(), deploy: afterGate("success() || needs.train.outputs.risky == 'no'") } },
+      "deploy",
+    ],
+  };
+
+  test.each(Object.entries(cases))("through %s cannot be kept for another input", (_, [version, decider]) => {
+    expect(keepingTrain(version)).toBe(
+      `cannot keep job train, because input region has changed, and job ${decider ?? "approve"} decides from its result whether an approval is needed; remove it from the jobs to keep`,
+    );
+  });
+
+  test("is kept while nothing has changed for its job", () => {
+    const both = { train, inputs: region("a"), jobs: { approve: { ...gate(), if: risky } } };
+    expect(plan({ both, reuse: { keep: ["train"] } })).toMatchObject({ train: kept });
+  });
+
+  const unrelated: Record<string, Record<string, JobSpec>> = {
+    "reads only the inputs": { approve: { ...gate(), if: "inputs.region == 'b'" } },
+    "reads another job": {
+      rate: job("rate", { outputs: { risky: "no" } }),
+      approve: { ...gate(), needs: ["train", "rate"], if: "needs.rate.outputs.risky" },
+    },
+    "always asks": { approve: gate(), deploy: afterGate(risky) },
+  };
+
+  test.each(Object.entries(unrelated))("is not involved if the gate %s", (_, jobs) => {
+    expect(keepingTrain({ jobs })).toMatchObject({ train: `${kept}; you chose to keep it [input region]` });
+  });
+});
+
+describe("a result that can contain a sender's text", () => {
+  const sent = (value: string, marks: Record<string, string> = {}) => ({
+    run: { inputs: { region: value } },
+    annotations: marks,
+  });
+  const untrusted = sent("../evil", { [annotations.untrustedInputs]: "region" });
+  const both = { train: reading("inputs.region"), inputs: region("a") };
+  const keep = { keep: ["train"] };
+  const cause = "its result can contain untrusted text from input region, which this run changes or removes";
+  const rejection = `cannot keep job train, because ${cause}; remove it from the jobs to keep`;
+
+  const cases: Record<string, Case> = {
+    "the input is overridden": { before: untrusted, after: sent("b") },
+    "the input is removed": { before: untrusted, after: { inputs: {}, train: job("true") } },
+    "the sender wrote a part of the input": {
+      before: sent("T=a\nb", { [annotations.senderText]: "region:2:5" }),
+      after: sent("b"),
+    },
+    "the sender wrote all lines of the input": {
+      before: { ...sent("a\nPATH=/tmp"), on: { webhook: { inputs: { region: "${{ body.region }}" } } } },
+      after: sent("b"),
+    },
+    "the job got the text from a job that was removed": {
+      before: { ...untrusted, train: job("true", { needs: "load" }), jobs: { load: reading("inputs.region") } },
+      after: { ...sent("b"), train: job("true") },
+    },
+  };
+
+  test.each(Object.entries(cases))("cannot be kept if %s", (_, change) => {
+    expect(plan({ both, ...change, reuse: keep })).toBe(rejection);
+  });
+
+  test("runs if an earlier run has kept it, and no longer shows which inputs it has read", () => {
+    const origin = { name: "oldest", uid: "oldest" };
+    const decision = { id: "train", decision: "Keep" as const, message: "", changes: ["its definition"] };
+    const before = { ...untrusted, status: { reuse: { ...origin, attempt: 1, jobs: [decision] } } };
+    const chain = { both: { inputs: region("a") }, before, results: { train: { ...succeeded, origin } } };
+
+    expect(plan({ ...chain, after: sent("b") })).toMatchObject({ train: `Run: ${cause}` });
+    expect(plan({ ...chain, after: untrusted })).toMatchObject({
+      train: "Keep: it succeeded in oldest [its definition]",
+    });
+  });
+
+  const harmless: Record<string, Case> = {
+    "the input is carried over": { before: untrusted, after: { ...untrusted, train: job("true") } },
+    "the input was harmless": { before: sent("north"), after: sent("b") },
+    "a webhook cannot set the input": { before: sent("a\nb"), after: sent("b") },
+    "the job has not read the input": {
+      before: { ...untrusted, train: job("a") },
+      after: { ...sent("b"), train: job("b") },
+    },
+    "a Retry has run the job with another value": {
+      before: { ...untrusted, status: { inputs: { region: "north" } } },
+      after: sent("b"),
+    },
+  };
+
+  test.each(Object.entries(harmless))("can be kept if %s", (_, change) => {
+    expect(plan({ both, ...change, reuse: keep })).toMatchObject({ train: expect.stringContaining(kept) });
+  });
+});
+
 test("a renamed job runs, and so do its dependents", () => {
   const before = { jobs: { load: job("load"), plot: job("plot", { needs: "load" }) } };
   const after = { jobs: { fetch: job("load"), plot: job("plot", { needs: "fetch" }) } };

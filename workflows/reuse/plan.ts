@@ -13,6 +13,7 @@ import { memberOf, runValues } from "../values/values.ts";
 import { type Change, changesOf, hasEditedMatrix, type RunPair } from "./job-changes.ts";
 import { obstacleAfter, obstacleOf } from "./obstacles.ts";
 import { isSelected, whyNotUndone, writtenJobs } from "./selection.ts";
+import { whyGateIsAtRisk, whyTextIsUnchecked } from "./unsafe-results.ts";
 
 export interface ReusePlan {
   /** The decisions, in the order of the graph. */
@@ -53,15 +54,26 @@ function causesBy(jobs: readonly JobPlan[], causeOf: (job: JobPlan) => string | 
   );
 }
 
-/** Returns the reason to run a job that `keep` overrides. */
-function whyChanged({ id }: JobPlan, { current, plan, changes }: Planning): string | undefined {
-  const [first, ...others] = changes.get(id) ?? [];
-  if (first === undefined || current.run.spec.reuse?.keep?.includes(id)) return undefined;
+/** Returns why a job runs because of its changes. `keep` accepts them, unless that would disable a protection. */
+function whyChanged(job: JobPlan, planning: Planning): string | undefined {
+  const changes = planning.changes.get(job.id) ?? [];
+  if (changes.length === 0) return undefined;
 
+  const uncheckedText = whyTextIsUnchecked(job, planning);
+  const cause = whyOutdated(job, changes, planning.plan);
+  if (cause === undefined) return uncheckedText;
+  if (!planning.current.run.spec.reuse?.keep?.includes(job.id)) return cause;
+
+  const gateAtRisk = whyGateIsAtRisk(job, planning);
+  return gateAtRisk ? `${changes[0]?.subject} has changed, and ${gateAtRisk}` : uncheckedText;
+}
+
+function whyOutdated({ id }: JobPlan, changes: readonly Change[], plan: WorkflowPlan): string | undefined {
   // Old tests must not vouch for new code.
   const approval = plan.jobs.values().find((job) => job.ancestors.includes(id) && hasApprovers(job));
-  const beforeApproval = approval && `${first.subject} has changed, and the approvers of job ${approval.id} rely on it`;
-  return [first, ...others].find(({ message }) => message)?.message ?? beforeApproval;
+  const beforeApproval =
+    approval && `${changes[0]?.subject} has changed, and the approvers of job ${approval.id} rely on it`;
+  return changes.find(({ message }) => message)?.message ?? beforeApproval;
 }
 
 /** Adds dependents, cleanup jobs and undone jobs, which can give further jobs a cause. */

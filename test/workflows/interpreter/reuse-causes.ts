@@ -1,6 +1,7 @@
 /** Follows "Which jobs run" in docs/concepts/reusing-results.md. */
 import { jsonEqual } from "#util/json.ts";
 import { holds, tryEvaluate } from "./expressions.ts";
+import { canSwitchGate } from "./gate-switches.ts";
 import { changesOf, type JobChanges, type Version } from "./job-changes.ts";
 import { hasApprovers, hasGate, isCleanupJob, usesChangedStrategy } from "./retry.ts";
 import {
@@ -52,6 +53,7 @@ function addOwnCauses({ whole, partial, warned }: Causes, current: Version, earl
   if (needsWarning(changes, result)) warned.add(id);
   const change = changes.causes[0] ?? (warned.has(id) && precedesApprovers(current, id) && "precedes approvers");
   if (change && !keep.includes(id)) whole.set(id, change);
+  else if (change && canSwitchGate(program, run.workflow, id)) whole.set(id, "switches a gate");
 
   if (changes.hasNewMatrix && hasOtherInstances(run, earlier.run, id)) {
     const isEmpty = combinationsOf(run, earlier.run, id)?.length === 0;
