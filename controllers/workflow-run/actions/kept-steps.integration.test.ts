@@ -79,6 +79,17 @@ test("a job whose workspace is deleted after the Retry does not continue in an e
   expect(await workspaces()).toEqual([]);
 });
 
+/** Saves the files during a drain, and fails the job because they cannot be restored. Returns their archive. */
+async function failToRestore(): Promise<string> {
+  const archive = `save.1@sha256:${"0".repeat(64)}`;
+  await setWorkspace("Bound", { save: { reason: "NodeDrain", time: timestamp(fixture.plane.clock.now()), archive } });
+  await finishDeletions();
+  await setWorkspace("Bound");
+  await setWorkspace("Lost", { reason: "RestoreFailed", message: "the store is unavailable" });
+  expect(await jobStatus()).toMatchObject({ phase: "Failed" });
+  return archive;
+}
+
 test("saved files are not restored while a Run of the earlier attempt could still start in them", async () => {
   const { plane } = fixture;
   await fixture.run("ci", { a: runbook });
@@ -87,12 +98,7 @@ test("saved files are not restored while a Run of the earlier attempt could stil
   const earlierRun = (await fixture.child("ci", "a", "check"))?.metadata.name ?? "";
   plane.api.faults.onRequest = ({ verb, name }) =>
     verb === "patch" && name === earlierRun ? { kind: "internal" } : undefined;
-  const archive = `save.1@sha256:${"0".repeat(64)}`;
-  await setWorkspace("Bound", { save: { reason: "NodeDrain", time: timestamp(plane.clock.now()), archive } });
-  await finishDeletions();
-  await setWorkspace("Bound");
-  await setWorkspace("Lost", { reason: "RestoreFailed", message: "the store is unavailable" });
-  expect(await jobStatus()).toMatchObject({ phase: "Failed" });
+  const archive = await failToRestore();
 
   await retry();
   await finishDeletions();
@@ -104,6 +110,31 @@ test("saved files are not restored while a Run of the earlier attempt could stil
   expect((await plane.find(runs, earlierRun))?.spec.termination).toMatchObject({ mode: "Immediate" });
   expect(await workspaces()).toMatchObject([{ spec: { restoreFrom: { archive } } }]);
   expect((await fixture.child("ci", "a", "check"))?.metadata.labels?.[labels.attempt]).toBe("2");
+});
+
+test("saved files are not restored while an earlier Run that the cache never saw could start in them", async () => {
+  const { plane } = fixture;
+  const { faults } = plane.api;
+  await fixture.run("ci", { a: runbook });
+  await setWorkspace("Bound");
+
+  // The controller gets neither the response nor an event for the Run of the second step, and cannot cancel it.
+  const isCheck = (object: unknown) => JSON.stringify(object).includes(`"${labels.step}":"check"`);
+  faults.onWatchEvent = (_, event) => (isCheck(event) ? { drop: true } : undefined);
+  faults.onRequest = ({ verb, resource, body }) => {
+    if (verb === "patch" && resource.startsWith("runs.")) return { kind: "internal" };
+    return verb === "create" && isCheck(body) ? { kind: "timeoutAfterCommit" } : undefined;
+  };
+  await fixture.finish("ci", "a", "reboot");
+  await plane.elapse(1000);
+  const earlierRun = (await fixture.child("ci", "a", "check"))?.metadata.name ?? "";
+  const archive = await failToRestore();
+
+  faults.onRequest = undefined;
+  await retry();
+  await finishDeletions();
+  expect(await workspaces()).toMatchObject([{ spec: { restoreFrom: { archive } } }]);
+  expect((await plane.find(runs, earlierRun))?.spec.termination).toMatchObject({ mode: "Immediate" });
 });
 
 test("a job that is stopped before it continues can still continue later", async () => {

@@ -19,7 +19,7 @@ import { workspaceDueTime } from "#machines/job/retry.ts";
 import { clip } from "#machines/lib/text.ts";
 import { runLanes } from "#util/lanes.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
-import { childWorkspace } from "#workflows/children/workspace.ts";
+import { childWorkspace, keptFiles } from "#workflows/children/workspace.ts";
 import { groupsAround } from "../concurrency/members.ts";
 import { childKinds } from "../job/child-kinds.ts";
 import { type JobContext, storedJobContext } from "../job/context.ts";
@@ -106,10 +106,11 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
     // The Runtime has changed since the job was checked.
     if (!planned.ok) return recordRejection(observed, workspace.metadata.name, planned.message);
-    if (archive !== undefined) {
+    if (archive !== undefined && keptFiles(context.jobStatus) !== undefined) {
       // Runs refer to a workspace by name, so a pending Run of an earlier attempt would start in the restored files.
-      // The follow-up that cancels the Run is concurrent, and can fail.
-      for (const run of earlierRunsIn(observed, workspace.metadata.name, attempt)) await cancel(run, observed);
+      // The follow-up that cancels the Run is concurrent, and can fail. It also misses a Run that is not cached yet.
+      const children = await listChildRuns(observed.run, effect.job);
+      for (const run of earlierRunsIn(children, workspace.metadata.name, attempt)) await cancel(run, observed);
     }
     if (await create(observed, workspace, workspaceClient, informers.workspaces)) return;
     // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next reconcile.
@@ -158,6 +159,13 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
   async function readChildRun(name: string, { run: owner }: ObservedState): Promise<Run | undefined> {
     const run = await ignoreNotFound(runClient.get({ namespace: owner.metadata.namespace, name }));
     return run !== undefined && isChildOf(run, owner) ? run : undefined;
+  }
+
+  async function listChildRuns(owner: WorkflowRun, job: string): Promise<Run[]> {
+    const { namespace, uid } = owner.metadata;
+    const labelSelector = `${labels.workflowRunUID}=${uid},${labels.job}=${job}`;
+    const { items } = await runClient.list({ namespace, labelSelector });
+    return items.filter((run) => isChildOf(run, owner));
   }
 
   function stored({ run }: ObservedState): WorkflowRun {

@@ -9,6 +9,7 @@ import { named } from "#test/support/caches.ts";
 import { forAll, oneOf, rarely, usually, type ValueOf } from "#test/support/for-all.ts";
 import { observedStateOf } from "#test/support/large-workflows.ts";
 import { childWorkspaceName } from "#workflows/children/workspace.ts";
+import { allOwned } from "../run/context.ts";
 import { earlierRunsIn, evictionThresholdFor, followUps } from "./follow-ups.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./names.ts";
 
@@ -174,7 +175,7 @@ test("a status names the children of its unfinished work, and every other runnin
     expect(namesOf(followUps(state, status).abandoned)).toEqual(
       namesOf(running.filter((step) => !open.includes(step) || step.phase === "Waiting")),
     );
-    expect(namesOf(earlierRunsIn(state, "own", 2))).toEqual(
+    expect(namesOf(earlierRunsIn(allOwned(state.runs), "own", 2))).toEqual(
       namesOf(running.filter(({ workspace, attempt }) => workspace === "own" && attempt === undefined)),
     );
   }));

@@ -35,8 +35,8 @@ export const needsTermination = ({ spec, status, metadata }: Run): boolean =>
   !isTerminal(status?.phase) && metadata.deletionTimestamp === undefined && spec.termination === undefined;
 
 /** Returns the Runs that earlier attempts of a job have left in its workspace, and that still need termination. */
-export const earlierRunsIn = ({ runs }: ObservedState, workspaceName: string, attempt: number): Run[] =>
-  allOwned(runs).filter(
+export const earlierRunsIn = (runs: readonly Run[], workspaceName: string, attempt: number): Run[] =>
+  runs.filter(
     (run) =>
       run.spec.workspace?.name === workspaceName &&
       Number(run.metadata.labels?.[labels.attempt] ?? 1) < attempt &&
