@@ -1,13 +1,14 @@
 import { isNotFound } from "#kube/transport.ts";
 import { createLogs, type LogItem, type RunLogOptions } from "#sdk/logs/logs.ts";
 import { CliError } from "../errors.ts";
+import { AttemptMarks } from "../progress/attempt-marks.ts";
 import type { ClusterContext } from "./context.ts";
 import { logError } from "./log-errors.ts";
 
 type Batches = AsyncIterable<readonly LogItem[]>;
 
 /**
- * Reads the records of a Run's log in batches, oldest first.
+ * Reads the records of a Run's log in batches, oldest first. A system message marks each later attempt.
  *
  * @throws CliError for failures that are specific to logs; other failures are thrown unchanged
  */
@@ -29,7 +30,12 @@ export async function readLog(
     .catch((error: unknown) => {
       throw toCliError(error);
     });
-  return explained(batches, toCliError);
+  return explained(marked(batches, new AttemptMarks(options.attempt)), toCliError);
+}
+
+async function* marked(batches: Batches, marks: AttemptMarks): Batches {
+  for await (const items of batches)
+    yield items.some((item) => marks.isDue(item)) ? items.flatMap((item) => [...marks.before(item), item]) : items;
 }
 
 async function* explained(batches: Batches, toCliError: (error: unknown) => unknown): Batches {

@@ -5,6 +5,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { type Executions, ExecutionsWatch } from "#sdk/cluster/executions.ts";
 import type { Cancel } from "#system/ports.ts";
+import { AttemptMarks } from "./attempt-marks.ts";
 import type { Display } from "./display.ts";
 import { labelOf, workflowRunsOf } from "./label.ts";
 import { recordText } from "./log-line.ts";
@@ -44,6 +45,7 @@ export async function watchExecutions(
   const done = Promise.withResolvers<void>();
   const waitTracker = new WaitTracker();
   const tails = new Tails();
+  const marksByRun = new Map<string, AttemptMarks>();
   let cancelRefresh: Cancel | undefined;
 
   const view = (waits: View["waits"] = []): View => ({ ...watch.awaited(), used: watch.used(), waits });
@@ -70,6 +72,9 @@ export async function watchExecutions(
       if (!follow) return;
       const run = watch.seenRuns.get(record.run);
       const label = run === undefined ? record.run : labelOf(run, hasMultiple, known);
+      const marks = marksByRun.get(record.run) ?? new AttemptMarks();
+      marksByRun.set(record.run, marks);
+      for (const { stream, message } of marks.before(record)) display.log({ label, stream, text: message });
       display.log({ label, stream: record.stream, text: recordText(record) });
     },
     unfinished() {

@@ -341,6 +341,15 @@ test("workflow logs prefix each line with its job and step, in step order or liv
   ]);
 });
 
+test("the log of a step marks each further attempt of the step", async () => {
+  const run = "test -e tried && echo second || { touch tried; echo first; exit 1; }";
+  const steps = [{ name: "try", run, retry: { attempts: 2, backoff: "1ms" } }];
+  await cluster.create(workflowRuns, workflowRun("marked", { a: { "runs-on": "bash", steps } }));
+  const output = new Capture();
+  await krtInProcess(cluster.cluster.kubeconfig, ["logs", "-f", "wfr/marked"], { out: output, err: output });
+  expect(lines(output.text)).toEqual(["a/try | first", "a/try * output of attempt 2", "a/try | second"]);
+});
+
 test("workflow logs show every attempt of each job, including when followed", async () => {
   const jobs: Record<string, JobSpec> = {
     flaky: {
