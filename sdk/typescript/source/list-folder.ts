@@ -1,16 +1,12 @@
 /** Adapter: selects the files of a folder that belong in a source. */
 import type { Stats } from "node:fs";
-import { lstat, readdir, readFile, realpath, stat } from "node:fs/promises";
+import { lstat, readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join, relative, sep } from "node:path";
-import ignore, { type Ignore } from "ignore";
 import { sourceLimits } from "#api/sources/folder.ts";
 import { checkRelativePath, reservedDirectory } from "#api/validation/paths.ts";
 import { isInside } from "#util/paths.ts";
-
-/** A folder cannot be used as a source. The message names the file or the limit, and explains what to do. */
-export class SourceFolderError extends Error {
-  override readonly name = "SourceFolderError";
-}
+import { SourceFolderError } from "./folder-error.ts";
+import { IgnoredFiles } from "./ignored-files.ts";
 
 export interface SourceFile {
   /** The path in the source, with `/` as the separator. */
@@ -26,16 +22,6 @@ export interface LeftOut {
   readonly path: string;
   /** For example `listed in .gitignore`. */
   readonly reason: string;
-}
-
-/**
- * The rules of one .gitignore file. They are matched against `prefix` followed by the path in the source after `strip`
- * characters.
- */
-interface Rules {
-  readonly rules: Ignore;
-  readonly prefix: string;
-  readonly strip: number;
 }
 
 const neverIncluded: readonly (readonly [RegExp, string])[] = [
@@ -58,6 +44,7 @@ export async function listFolder(
 ): Promise<{ files: SourceFile[]; leftOut: LeftOut[] }> {
   const root = await realpath(directory);
   if (!(await stat(root)).isDirectory()) throw new SourceFolderError(`${directory} is not a folder`);
+  const ignored = gitignore ? new IgnoredFiles(root) : undefined;
   const files: SourceFile[] = [];
   const leftOut: LeftOut[] = [];
   let entries = 0;
@@ -82,9 +69,8 @@ export async function listFolder(
   }
 
   /** @param parents the real paths of the directories that lead here, ending with the directory to list */
-  async function walk(parents: readonly string[], prefix: string, inherited: readonly Rules[]): Promise<void> {
+  async function walk(parents: readonly string[], prefix: string): Promise<void> {
     const currentDirectory = parents.at(-1) ?? root;
-    const rules = gitignore ? [...inherited, ...(await rulesIn(currentDirectory, "", prefix.length))] : [];
     const names = (await readdir(currentDirectory)).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
     for (const name of names) {
       const path = prefix + name;
@@ -92,7 +78,7 @@ export async function listFolder(
       const linkInfo = await lstat(file);
       const reason =
         (await exclusionReason(file, !linkInfo.isFile())) ??
-        ignoreReason(rules, linkInfo.isDirectory() ? `${path}/` : path);
+        (await ignored?.reason(path, pathIn(root, file), linkInfo.isDirectory()));
       if (reason !== undefined) {
         leftOut.push({ path, reason });
         continue;
@@ -101,19 +87,25 @@ export async function listFolder(
       if (violation !== undefined) throw invalid(path, `cannot be included, because ${violation.message}`);
       const real = linkInfo.isSymbolicLink() ? await follow(root, file, path) : file;
       const info = linkInfo.isSymbolicLink() ? await stat(real) : linkInfo;
+      if (linkInfo.isSymbolicLink() && (await ignored?.coversTarget(pathIn(root, real), info.isDirectory()))) {
+        leftOut.push({ path, reason: "links to an ignored file" });
+        continue;
+      }
       countEntry();
       if (info.isDirectory()) {
         checkNesting(parents, real, path);
-        await walk([...parents, real], `${path}/`, rules);
+        await walk([...parents, real], `${path}/`);
         continue;
       }
       addFile(path, real, info);
     }
   }
 
-  await walk([root], "", await rulesAbove(root));
+  await walk([root], "");
   return { files, leftOut };
 }
+
+const pathIn = (root: string, file: string): string => relative(root, file).replaceAll(sep, "/");
 
 function checkNesting(parents: readonly string[], real: string, path: string): void {
   if (parents.includes(real)) throw invalid(path, "is a symbolic link to a directory that contains it");
@@ -147,37 +139,6 @@ async function exclusionReason(file: string, mayBeDirectory = true): Promise<str
 
 const isVirtualEnvironment = async (directory: string): Promise<boolean> =>
   (await exists(join(directory, "pyvenv.cfg"))) || exists(join(directory, "conda-meta", "history"));
-
-/** As in Git, the innermost file that has a matching rule decides. */
-function ignoreReason(ruleSets: readonly Rules[], path: string): string | undefined {
-  for (const { rules, prefix, strip } of ruleSets.toReversed()) {
-    const { ignored, unignored } = rules.test(prefix + path.slice(strip));
-    if (ignored) return "listed in .gitignore";
-    if (unignored) return undefined;
-  }
-  return undefined;
-}
-
-async function rulesIn(directory: string, prefix: string, strip: number): Promise<Rules[]> {
-  const file = join(directory, ".gitignore");
-  if (!(await stat(file).catch(() => undefined))?.isFile()) return [];
-  const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(await readFile(file, "utf8"));
-  return [{ rules, prefix, strip }];
-}
-
-/**
- * Returns the rules between the root of the Git repository and the folder, outermost first. If they ignore the folder
- * itself, such as `dist`, none of them apply, because the user has chosen that folder.
- */
-async function rulesAbove(root: string): Promise<Rules[]> {
-  const found: Rules[] = [];
-  for (let at = root; !(await exists(join(at, ".git"))); ) {
-    if (at === dirname(at)) return [];
-    at = dirname(at);
-    found.unshift(...(await rulesIn(at, `${relative(at, root).replaceAll(sep, "/")}/`, 0)));
-  }
-  return ignoreReason(found, "") === undefined ? found : [];
-}
 
 const exists = (path: string): Promise<boolean> =>
   lstat(path).then(

@@ -1,13 +1,16 @@
 /** Adapter: packs a folder into the archive of a source. */
 
+import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { Gzip } from "fflate";
 import { maxUploadBytes } from "#api/artifacts/upload-api.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import { emitWarning } from "#sdk/warning.ts";
-import { type LeftOut, listFolder, type SourceFile, SourceFolderError, trimAdvice } from "./list-folder.ts";
+import { minCompressedBytes } from "./compressed-size.ts";
+import { SourceFolderError } from "./folder-error.ts";
+import { type LeftOut, listFolder, type SourceFile, trimAdvice } from "./list-folder.ts";
 
-export { SourceFolderError } from "./list-folder.ts";
+export { SourceFolderError } from "./folder-error.ts";
 
 export interface PackedFolder {
   /** The folder as a tar.gz archive. */
@@ -22,7 +25,7 @@ const gitignoreAdvice = /(, or|;) list [a-z ]+ in \.gitignore$/;
 
 /**
  * Packs a folder. The archive depends only on the paths, contents and executable bits of the files, so an unchanged
- * folder gives the same bytes on every machine. It leaves out what .gitignore lists, `.git`, `node_modules`, virtual
+ * folder gives the same bytes on every machine. It leaves out what Git ignores, `.git`, `node_modules`, virtual
  * environments, Python caches, and `.env` and `.secrets` files.
  *
  * @throws SourceFolderError
@@ -59,6 +62,9 @@ export function warnAboutLeftOut(directory: string, { leftOut }: Pick<PackedFold
 }
 
 async function archiveOf(directory: string, files: readonly SourceFile[]): Promise<Uint8Array> {
+  const totalBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  if (totalBytes > maxUploadBytes && (await minCompressedBytes(files)) > maxUploadBytes)
+    throw tooLarge(directory, files);
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
   // The output of node:zlib depends on the version of Node.js and on the processor.
@@ -69,15 +75,9 @@ async function archiveOf(directory: string, files: readonly SourceFile[]): Promi
   });
   let pending: Uint8Array[] = [];
   let pendingBytes = 0;
-  for (const { path, file, isExecutable } of files) {
-    const content = await readFile(file);
-    const entry = [
-      headerOf(path, content.length, isExecutable || needsExecutableBit(content)),
-      content,
-      Buffer.alloc(-content.length & 511),
-    ];
-    pending.push(...entry);
-    pendingBytes += entry.reduce((sum, { length }) => sum + length, 0);
+  for await (const parts of entriesOf(files)) {
+    pending.push(...parts);
+    pendingBytes += parts.reduce((sum, { length }) => sum + length, 0);
     // Each push ends a compressed block, so small files are pushed together.
     if (pendingBytes < compressBytes) continue;
     gzip.push(Buffer.concat(pending));
@@ -87,6 +87,27 @@ async function archiveOf(directory: string, files: readonly SourceFile[]): Promi
   gzip.push(Buffer.concat([...pending, Buffer.alloc(2 * blockBytes)]), true);
   return Buffer.concat(chunks);
 }
+
+/** Yields each file with its header and padding. A file that may not fit is split, so that compression can stop early. */
+async function* entriesOf(files: readonly SourceFile[]): AsyncGenerator<readonly Uint8Array[]> {
+  for (const { path, file, sizeBytes, isExecutable } of files) {
+    if (sizeBytes <= maxUploadBytes) {
+      const content = await readFile(file);
+      const header = headerOf(path, content.length, isExecutable || needsExecutableBit(content));
+      yield [header, content, paddingAfter(content.length)];
+      continue;
+    }
+    let readBytes = 0;
+    for await (const chunk of createReadStream(file, { end: sizeBytes - 1, highWaterMark: compressBytes })) {
+      yield readBytes === 0 ? [headerOf(path, sizeBytes, isExecutable || needsExecutableBit(chunk)), chunk] : [chunk];
+      readBytes += chunk.length;
+    }
+    if (readBytes < sizeBytes) throw new SourceFolderError(`${path} became shorter while it was being read; try again`);
+    yield [paddingAfter(sizeBytes)];
+  }
+}
+
+const paddingAfter = (sizeBytes: number): Buffer => Buffer.alloc(-sizeBytes & (blockBytes - 1));
 
 /** Windows has no executable bit, so a script with a `#!` line or a Linux binary gets the bit there. */
 const needsExecutableBit = (content: Buffer): boolean =>

@@ -7,9 +7,11 @@ import gzip
 import hashlib
 import io
 import logging
+import math
 import os
 import re
 import stat
+import subprocess
 import sys
 import tarfile
 from collections.abc import Awaitable, Callable, Generator, Iterator
@@ -17,7 +19,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from pathspec import GitIgnoreSpec
+from .compressed_size import min_compressed_bytes
+from .ignored_files import IgnoredFiles
 
 _MIB = 1024 * 1024
 _MAX_INLINE_BYTES = 192 * 1024
@@ -61,21 +64,35 @@ class PackedFolder:
     left_out: list[LeftOut]
 
 
-class _Rules(NamedTuple):
-    """One .gitignore file. It is matched against `prefix` followed by the path in the source after `strip` characters."""
+class _SourceFile(NamedTuple):
+    path: str
+    file: Path
+    info: os.stat_result
 
-    spec: GitIgnoreSpec
-    prefix: str
-    strip: int
+
+class _LimitedOutput(io.BytesIO):
+    """Stops the compression as soon as the archive is too large."""
+
+    def __init__(self, error: SourceFolderError) -> None:
+        super().__init__()
+        self._error = error
+
+    def write(self, data: Any) -> int:
+        if self.tell() + len(data) > _MAX_UPLOAD_BYTES:
+            raise self._error
+        return super().write(data)
 
 
 def pack_folder(directory: str | os.PathLike[str]) -> PackedFolder:
     """Packs a folder. An unchanged folder gives the same archive.
 
-    It leaves out what .gitignore lists, `.git`, `node_modules`, virtual environments, Python caches, and `.env` and `.secrets` files.
+    It leaves out what Git ignores, `.git`, `node_modules`, virtual environments, Python caches, and `.env` and `.secrets` files.
     """
     try:
         return _pack(Path(directory).resolve(strict=True), os.fspath(directory))
+    except subprocess.CalledProcessError as error:
+        message = error.stderr.decode(errors="replace").strip()
+        raise SourceFolderError(f"could not ask Git which files of {os.fspath(directory)} it ignores: {message}") from error
     except OSError as error:
         raise SourceFolderError(f"could not read the folder {os.fspath(directory)}: {error}") from error
 
@@ -157,56 +174,75 @@ def upload_steps(archive: bytes | bytearray) -> Generator[Json, Json, Json]:
 
 
 def _pack(root: Path, label: str, gitignore: bool = True) -> PackedFolder:
-    files: list[str] = []
     left_out: list[LeftOut] = []
-    output = io.BytesIO()
-    total = 0
-    with gzip.GzipFile(fileobj=output, mode="wb", compresslevel=6, mtime=0) as compressed:
-        with tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as archive:
-            for count, (path, file) in enumerate(_walk([root], "", _rules_above(root) if gitignore else None, left_out), 1):
-                if count > _MAX_ENTRIES:
-                    raise SourceFolderError(f"{label} has more than {_MAX_ENTRIES} files and directories; {_TRIM_ADVICE}")
-                info = file.stat()
-                if stat.S_ISDIR(info.st_mode):
-                    continue
-                if not stat.S_ISREG(info.st_mode):
-                    raise _invalid(path, "is a socket, a pipe or a device")
-                total += info.st_size
-                if total > _MAX_BYTES:
-                    raise SourceFolderError(f"{label} exceeds the limit of {_MAX_BYTES // _MIB} MiB at {path}; {_TRIM_ADVICE}")
-                entry = tarfile.TarInfo(path)
-                entry.size = info.st_size
-                entry.mode = 0o755 if _is_executable(file, info) else 0o644
-                with file.open("rb") as content:
-                    archive.addfile(entry, content)
-                files.append(path)
+    files = _list_files(root, label, IgnoredFiles(root) if gitignore else None, left_out)
     if not files:
         raise SourceFolderError(f"{label} has no files to include")
-    if output.tell() > _MAX_UPLOAD_BYTES:
-        raise SourceFolderError(f"{label} exceeds the limit of {_MAX_UPLOAD_BYTES // _MIB} MiB compressed; {_TRIM_ADVICE}")
-    return PackedFolder(output.getvalue(), files, left_out)
+    too_large = _too_large(label, files)
+    may_not_fit = sum(info.st_size for _, _, info in files) > _MAX_UPLOAD_BYTES
+    if may_not_fit and sum(min_compressed_bytes(file, info.st_size) for _, file, info in files) > _MAX_UPLOAD_BYTES:
+        raise too_large
+    output = _LimitedOutput(too_large)
+    with gzip.GzipFile(fileobj=output, mode="wb", compresslevel=6, mtime=0) as compressed:
+        with tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as archive:
+            for path, file, info in files:
+                entry = tarfile.TarInfo(path)
+                entry.mode = 0o755 if _is_executable(file, info) else 0o644
+                with file.open("rb") as content:
+                    entry.size = os.fstat(content.fileno()).st_size
+                    archive.addfile(entry, content)
+    return PackedFolder(output.getvalue(), [file.path for file in files], left_out)
 
 
-def _walk(parents: list[Path], prefix: str, inherited: list[_Rules] | None, left_out: list[LeftOut]) -> Iterator[tuple[str, Path]]:
+def _too_large(label: str, files: list[_SourceFile]) -> SourceFolderError:
+    largest = sorted(files, key=lambda file: -file.info.st_size)[:3]
+    sizes = ", ".join(f"{path} ({math.ceil(info.st_size / _MIB)} MiB)" for path, _, info in largest)
+    return SourceFolderError(f"{label} exceeds the limit of {_MAX_UPLOAD_BYTES // _MIB} MiB compressed; its largest files are {sizes}; {_TRIM_ADVICE}")
+
+
+def _list_files(root: Path, label: str, ignored: IgnoredFiles | None, left_out: list[LeftOut]) -> list[_SourceFile]:
+    files: list[_SourceFile] = []
+    total = 0
+    for count, (path, file) in enumerate(_walk([root], "", ignored, left_out), 1):
+        if count > _MAX_ENTRIES:
+            raise SourceFolderError(f"{label} has more than {_MAX_ENTRIES} files and directories; {_TRIM_ADVICE}")
+        info = file.stat()
+        if stat.S_ISDIR(info.st_mode):
+            continue
+        if not stat.S_ISREG(info.st_mode):
+            raise _invalid(path, "is a socket, a pipe or a device")
+        total += info.st_size
+        if total > _MAX_BYTES:
+            raise SourceFolderError(f"{label} exceeds the limit of {_MAX_BYTES // _MIB} MiB at {path}; {_TRIM_ADVICE}")
+        files.append(_SourceFile(path, file, info))
+    return files
+
+
+def _walk(parents: list[Path], prefix: str, ignored: IgnoredFiles | None, left_out: list[LeftOut]) -> Iterator[tuple[str, Path]]:
     """Yields the entries of the last directory in `parents` in a fixed order, and follows links that stay inside the first."""
-    rules = None if inherited is None else inherited + _rules_in(parents[-1], "", len(prefix))
+    root = parents[0]
     for name in sorted(os.listdir(parents[-1]), key=os.fsencode):
         path, file = prefix + name, parents[-1] / name
-        is_directory = file.is_dir() and not _is_link(file)
-        reason = _exclusion_reason(file) or _ignore_reason(rules or [], f"{path}/" if is_directory else path)
+        is_link = _is_link(file)
+        reason = _exclusion_reason(file)
+        if reason is None and ignored is not None:
+            reason = ignored.reason(path, file.relative_to(root).as_posix(), not is_link and file.is_dir())
         if reason is not None:
             left_out.append(LeftOut(path, reason))
             continue
         if re.search("[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff\ufffd]", name):
             raise _invalid(path, "has a name that is not printable UTF-8")
-        real = _follow(parents[0], file, path) if _is_link(file) else file
+        real = _follow(root, file, path) if is_link else file
+        if is_link and ignored is not None and ignored.covers_target(real.relative_to(root).as_posix(), real.is_dir()):
+            left_out.append(LeftOut(path, "links to an ignored file"))
+            continue
         yield path, real
         if real.is_dir():
             if real in parents:
                 raise _invalid(path, "is a symbolic link to a directory that contains it")
             if len(parents) >= _MAX_DEPTH:
                 raise _invalid(path, f"is more than {_MAX_DEPTH - 1} levels deep")
-            yield from _walk([*parents, real], f"{path}/", rules, left_out)
+            yield from _walk([*parents, real], f"{path}/", ignored, left_out)
 
 
 def _is_executable(file: Path, info: os.stat_result, platform: str = sys.platform) -> bool:
@@ -242,34 +278,3 @@ def _exclusion_reason(file: Path) -> str | None:
     if os.path.lexists(file / "pyvenv.cfg") or os.path.lexists(file / "conda-meta" / "history"):
         return "virtual environment"
     return next((reason for pattern, reason in _NEVER_INCLUDED.items() if re.fullmatch(pattern, file.name)), None)
-
-
-def _ignore_reason(rules: list[_Rules], path: str) -> str | None:
-    """As in Git, the innermost file that has a matching rule decides."""
-    for spec, prefix, strip in reversed(rules):
-        is_ignored = spec.check_file(prefix + path[strip:]).include
-        if is_ignored is not None:
-            return "listed in .gitignore" if is_ignored else None
-    return None
-
-
-def _rules_in(directory: Path, prefix: str, strip: int) -> list[_Rules]:
-    file = directory / ".gitignore"
-    if not file.is_file():
-        return []
-    try:
-        return [_Rules(GitIgnoreSpec.from_lines(file.read_text("utf-8-sig", "replace").splitlines()), prefix, strip)]
-    except ValueError as error:
-        raise SourceFolderError(f"{file} is not valid: {error}") from error
-
-
-def _rules_above(root: Path) -> list[_Rules]:
-    """Returns the rules between the root of the Git repository and the folder, unless they ignore the folder itself."""
-    found: list[_Rules] = []
-    at = root
-    while not os.path.lexists(at / ".git"):
-        if at == at.parent:
-            return []
-        at = at.parent
-        found = _rules_in(at, f"{root.relative_to(at).as_posix()}/", 0) + found
-    return [] if _ignore_reason(found, "") else found
