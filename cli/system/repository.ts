@@ -31,7 +31,8 @@ export async function repositoryOf(path: string): Promise<Repository> {
     git(start, "config", "--get", "remote.origin.url"),
     defaultBranchOf(start),
   ]);
-  const baseSha = defaultBranch && (await mergeBase(start, [`origin/${defaultBranch}`, defaultBranch]));
+  const baseSha =
+    defaultBranch && (await mergeBase(start, [`refs/remotes/origin/${defaultBranch}`, `refs/heads/${defaultBranch}`]));
   // An alias such as gh:owner/name has a meaning only after Git has rewritten it.
   const address = /^(https?:|ssh:|git@)/i.test(url ?? "") ? url : await git(start, "remote", "get-url", "origin");
   const origin = address?.replace(/^(https?:\/\/)[^/]*@/i, "$1");
@@ -65,7 +66,7 @@ async function defaultBranchOf(directory: string): Promise<string | undefined> {
   );
 }
 
-/** Returns the common ancestor of HEAD and the first of the branches that exists. */
+/** Returns the common ancestor of HEAD and the first of the branches that exists. Use full names, which no tag can replace. */
 async function mergeBase(directory: string, branches: readonly string[]): Promise<string | undefined> {
   for (const branch of branches) {
     const base = await git(directory, "merge-base", "--", "HEAD", branch);
@@ -75,7 +76,7 @@ async function mergeBase(directory: string, branches: readonly string[]): Promis
 }
 
 export const changedFiles: InputFiles["changedFiles"] = async (directory, since) => {
-  const defaultBranch = `origin/${(await defaultBranchOf(directory)) ?? "HEAD"}`;
+  const defaultBranch = `refs/remotes/origin/${(await defaultBranchOf(directory)) ?? "HEAD"}`;
   const base = await mergeBase(directory, since === "upstream" ? ["@{upstream}", defaultBranch] : [defaultBranch]);
   if (base === undefined) return [];
   const lists = await Promise.all([

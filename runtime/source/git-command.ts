@@ -111,6 +111,13 @@ function sshCommand(home: string, credentials: GitCredentials | undefined): stri
 export const gitCommands = {
   init: ["init", "--quiet", "--template="],
   remote: (url: string) => ["remote", "add", "origin", url],
+  /** Without `--heads --tags`, a server also sends the refs of all its pull requests. */
+  listRefs: (name: string, refs: readonly string[]) => [
+    "ls-remote",
+    ...(/^refs\/(heads|tags)\/|^[^/]*$/.test(name) ? ["--heads", "--tags"] : []),
+    "origin",
+    ...refs.flatMap((ref) => [ref, `${ref}^{}`]),
+  ],
   fetch: (ref: string) => ["fetch", "--quiet", "--depth=1", "--no-tags", "--no-recurse-submodules", "origin", ref],
   /** Lists the sizes of all files in the commit before any file is written. */
   sizes: ["ls-tree", "-r", "-l", "-z", "--full-tree", "FETCH_HEAD"],

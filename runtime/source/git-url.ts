@@ -51,10 +51,12 @@ export function parseGitUrl(url: string, allowFiles = false): GitUrl {
   }
 }
 
+/** The rules of git-check-ref-format(1). A leading `-` would be an option, and a leading `+` a part of a refspec. */
+const invalidRef = /^$|^@$|^[-+/]|[\p{Cc} ~^:?*[\\]|\.\.|@\{|\/\/|(^|\/)\.|\.lock(\/|$)|[/.]$/u;
+
 /** Validates a branch, tag or commit id. Rejects anything that git would read as an option, a range or a pattern. */
 export function checkGitRef(ref: string): void {
-  const plain = /^[A-Za-z0-9_](?:[A-Za-z0-9._/+@#%=-]*[A-Za-z0-9_+#%=-])?$/.test(ref);
-  if (!plain || ref.includes("..") || ref.includes("@{") || ref.includes("//") || ref.endsWith(".lock")) {
+  if (!ref.isWellFormed() || invalidRef.test(ref)) {
     throw new SourceFailedError(
       `"${ref.slice(0, 100).toWellFormed()}" cannot be fetched: commitSHA must be the name of a branch or tag, or a full commit id`,
     );

@@ -3,11 +3,11 @@ import { createHash } from "node:crypto";
 import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { openSystemFiles, type SystemFiles } from "#files/system-files.ts";
 import { gitCredentials } from "#runtime/source/credentials.ts";
 import { gitEnvironment, gitOptions, secretFiles, TreeSize } from "#runtime/source/git-command.ts";
-import { parseGitUrl } from "#runtime/source/git-url.ts";
+import { checkGitRef, parseGitUrl } from "#runtime/source/git-url.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 import { createSystemGit, removeLeftClones, type SystemGitOptions } from "#runtime/source/system-git.ts";
 import { systemClock } from "#system/adapters.ts";
@@ -77,10 +77,49 @@ test.each(["v1", "refs/tags/v1", "commit"])("fetches exactly the requested ref: 
   expect(await readFile(join(target, "script"), "utf8")).toBe("echo one\n");
 });
 
+test("a name that stands for two commits is rejected, and its full names work", async () => {
+  const fetching = async (ref: string) => fetcher().fetch({ url: url(), ref, directory: await newDirectory() });
+  const latest = git(repository, "rev-parse", "main");
+  git(repository, "branch", "release", latest);
+  git(repository, "tag", "--annotate", "--message=same", "release", latest);
+  expect(await fetching("release")).toEqual({ commit: latest });
+  git(repository, "tag", "--force", "release", first);
+  await expect(fetching("release")).rejects.toThrow("ambiguous, because refs/heads/release and refs/tags/release");
+  expect(await fetching("refs/heads/release")).toEqual({ commit: latest });
+  expect(await fetching("tags/release")).toEqual({ commit: first });
+
+  git(repository, "update-ref", "refs/pull/1/head", latest);
+  expect(await fetching("pull/1/head")).toEqual({ commit: latest });
+  git(repository, "branch", "pull/1/head", first);
+  await expect(fetching("pull/1/head")).rejects.toThrow("ambiguous");
+});
+
+test("a tag does not stand in for a missing branch, for HEAD or for a commit ID", async () => {
+  const fetching = async (ref: string) => fetcher().fetch({ url: url(), ref, directory: await newDirectory() });
+  const latest = git(repository, "rev-parse", "main");
+  const tags = ["refs/heads/deleted", "HEAD", latest].map((name) => `refs/tags/${name}`);
+  for (const tag of tags) git(repository, "update-ref", tag, first);
+  onTestFinished(() => {
+    for (const tag of tags) git(repository, "update-ref", "-d", tag);
+  });
+  await expect(fetching("refs/heads/deleted")).rejects.toThrow("has no branch or tag");
+  for (const ref of ["HEAD", latest]) expect(await fetching(ref)).toEqual({ commit: latest });
+});
+
+test("the names that Git allows for a branch can be fetched", async () => {
+  const ref = "fix(größe)/a,b!{c}'$@";
+  git(repository, "branch", ref, first);
+  expect(await fetcher().fetch({ url: url(), ref, directory: await newDirectory() })).toEqual({ commit: first });
+  for (const invalid of ["a/.b", "a.lock/b", "a.", "/a", "@", "a\x7f"]) {
+    expect(() => git(repository, "check-ref-format", "--allow-onelevel", invalid)).toThrow();
+    expect(() => checkGitRef(invalid)).toThrow(SourceFailedError);
+  }
+});
+
 test("reports a missing ref, with advice for short commit ids", async () => {
   const fetching = (ref: string, directory: string) => fetcher().fetch({ url: url(), ref, directory });
   await expect(fetching("nope", await newDirectory())).rejects.toThrow(
-    /could not fetch nope: .*nope.*needs source.credentialsSecretName/s,
+    'could not fetch nope: the repository has no branch or tag "nope"',
   );
   await expect(fetching(first.slice(0, 8), await newDirectory())).rejects.toThrow(/by its full SHA/);
   await expect(fetching("nope", await newDirectory())).rejects.toBeInstanceOf(SourceFailedError);

@@ -17,6 +17,7 @@ import {
 import { checkGitRef, type GitUrl, parseGitUrl } from "#runtime/source/git-url.ts";
 import { installCheckout } from "#runtime/source/install-checkout.ts";
 import { type GitFetcher, type GitRequest, type GitResult, SourceFailedError } from "#runtime/source/port.ts";
+import { candidatesOf, isUnambiguous, resolveRef } from "#runtime/source/resolve-ref.ts";
 import { type GitExit, runGit } from "#runtime/source/run-git.ts";
 import type { Clock } from "#system/ports.ts";
 
@@ -48,6 +49,7 @@ const defaults = {
   allowFileUrls: false,
 };
 const maxFiles = 100_000;
+const maxListingBytes = 1024 * 1024;
 
 /**
  * Creates a fetcher that runs git only in a private directory. Programs in Runs cannot write to git's configuration,
@@ -111,9 +113,33 @@ async function fetchInto(
   await requireSuccess("prepare the directory", git(gitCommands.init, checkoutTimeoutMs));
   await requireSuccess("prepare the directory", git(gitCommands.remote(request.url), checkoutTimeoutMs));
 
+  const advice = fetchAdvice(request, maxBytes);
+  const fetchDeadline = settings.clock.now() + fetchTimeoutMs;
+  async function fullName(): Promise<string> {
+    if (isUnambiguous(ref)) return ref;
+    const listing: Uint8Array[] = [];
+    let listedBytes = 0;
+    function collect(chunk: Uint8Array): void {
+      listedBytes += chunk.length;
+      if (listedBytes <= maxListingBytes) listing.push(chunk);
+      else
+        tooLarge.abort(
+          new SourceFailedError(`too many refs of the repository end with "${ref}"; set commitSHA to a commit ID`),
+        );
+    }
+    const command = gitCommands.listRefs(ref, candidatesOf(ref));
+    await requireSuccess(`fetch ${ref}`, git(command, fetchTimeoutMs, collect), advice);
+    const resolved = resolveRef(ref, Buffer.concat(listing).toString());
+    if (resolved !== undefined) return resolved;
+    throw new SourceFailedError(
+      `could not fetch ${ref}: the repository has no branch or tag "${ref}"${shortIdAdvice(ref)}`,
+    );
+  }
+  const fetchCommand = gitCommands.fetch(await fullName());
+
   const stopWatching = watchSize(settings.clock, checkout, maxBytes, () => tooLarge.abort(oversize(maxBytes)));
   try {
-    await requireSuccess(`fetch ${ref}`, git(gitCommands.fetch(ref), fetchTimeoutMs), fetchAdvice(request, maxBytes));
+    await requireSuccess(`fetch ${ref}`, git(fetchCommand, Math.max(0, fetchDeadline - settings.clock.now())), advice);
   } finally {
     stopWatching();
   }
@@ -170,9 +196,11 @@ async function requireSuccess(description: string, running: Promise<GitExit>, ad
   throw new SourceFailedError(`could not ${description}: ${why}${advice}`);
 }
 
-function fetchAdvice({ ref, credentials }: GitRequest, maxBytes: number): string {
+const shortIdAdvice = (ref: string): string =>
+  /^[0-9a-f]{4,39}$/i.test(ref) ? "; a commit must be specified by its full SHA" : "";
+
+function fetchAdvice({ credentials }: GitRequest, maxBytes: number): string {
   const hints = [
-    ...(ref !== undefined && /^[0-9a-f]{4,39}$/.test(ref) ? ["a commit must be specified by its full SHA"] : []),
     ...(credentials === undefined ? ["a private repository needs source.credentialsSecretName"] : []),
     `at most ${maxBytes} bytes can be fetched`,
   ];
