@@ -75,7 +75,7 @@ const failures = {
   ],
   ArtifactInvalid: [
     "A file in KRUNTIME_ARTIFACTS_DIR cannot be stored as an artifact.",
-    "Check that the Runtime has an artifactStore, that the artifacts contain no links or special files, and that they are within the size limits.",
+    "Check that the Runtime has an artifactStore, that the artifacts contain no special files or links to the outside, and that they are within the size limits.",
   ],
   ArtifactStoreUnavailable: ["The artifact store did not respond in time.", "Check the store's volume or bucket."],
   SecretNotAvailable: [

@@ -7,7 +7,7 @@ import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { maxPackedBytes, packDirectory } from "#runtime/artifacts/pack.ts";
 import { type Retention, retentionOf } from "#runtime/artifacts/retention.ts";
 import { movedMarker } from "#runtime/artifacts/unstored.ts";
-import { EntryBudget, plainKind, walkTree } from "#runtime/artifacts/walk.ts";
+import { EntryBudget, plainKind, walkArtifact } from "#runtime/artifacts/walk.ts";
 import { type ArtifactLimits, showBytes } from "#stores/artifact-limits.ts";
 import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
@@ -130,7 +130,13 @@ async function examine(
   }
   if (type === "File") return { ...entry, type };
   let sizeBytes = 0;
-  for await (const found of walkTree(files, `${request.directory}/${entry.name}`, request.limits.tree, label, budget)) {
+  for await (const found of walkArtifact(
+    files,
+    `${request.directory}/${entry.name}`,
+    request.limits.tree,
+    label,
+    budget,
+  )) {
     request.signal?.throwIfAborted();
     sizeBytes += maxPackedBytes(found);
   }
@@ -150,7 +156,7 @@ async function storeOne(
   const read = () =>
     type === "File"
       ? readFile(files, path, label)
-      : packDirectory(files, path, walkTree(files, path, limits.tree, label), label);
+      : packDirectory(files, path, walkArtifact(files, path, limits.tree, label), label);
   const maxBytes = Math.min(limits.artifactBytes, left);
   const exceeded = () => (left < limits.artifactBytes ? allTooLarge(limits) : tooLarge(name, limits));
   if (type === "File" && sizeBytes > maxBytes) throw exceeded();

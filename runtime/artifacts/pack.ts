@@ -46,7 +46,7 @@ async function* tarStream(
   } else {
     const buffer = Buffer.allocUnsafe(smallFiles.groupSize * smallFiles.maxBytes);
     for await (const group of groupsOf(entries)) {
-      const paths = group.filter(isSmallFile).map(({ path }) => `${directory}/${path}`);
+      const paths = group.filter(isSmallFile).map(({ source }) => `${directory}/${source}`);
       const found = await files.smallFiles.read(paths, buffer);
       for (const [index, entry] of group.entries()) {
         const file = found[index];
@@ -65,7 +65,7 @@ async function* tarStream(
 async function* groupsOf(entries: AsyncIterable<TreeEntry>): AsyncGenerator<readonly TreeEntry[]> {
   const group: TreeEntry[] = [];
   for await (const entry of entries) {
-    if (group[0] !== undefined && dirname(group[0].path) !== dirname(entry.path)) yield group.splice(0);
+    if (group[0] !== undefined && dirname(group[0].source) !== dirname(entry.source)) yield group.splice(0);
     group.push(entry);
     if (!isSmallFile(entry) || group.length === smallFiles.groupSize) yield group.splice(0);
   }
@@ -82,7 +82,7 @@ async function* readEach(
     const { path, type, target: linkpath } = entry;
     if (type === "Directory") return [tarHeader({ path: `${path}/`, type, mode: 0o755, size: 0, modifiedAt: 0 })];
     if (type === "SymbolicLink") return [tarHeader({ path, type, linkpath, mode: 0o777, size: 0, modifiedAt: 0 })];
-    const read = () => fileEntry(files, `${directory}/${path}`, entry, `${label}: "${path}"`);
+    const read = () => fileEntry(files, `${directory}/${entry.source}`, entry, `${label}: "${path}"`);
     if (!isSmallFile(entry)) return read();
     const parts: Uint8Array[] = [];
     let bytes = 0;

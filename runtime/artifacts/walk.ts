@@ -1,8 +1,10 @@
 import { checkRelativePath } from "#api/validation/paths.ts";
 import type { Entry, FileInfo, Files, OpenedDirectory } from "#files/port.ts";
+import { resolveLink } from "#runtime/artifacts/link-target.ts";
 import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { isInside } from "#util/paths.ts";
 
 export interface TreeEntry {
   /** Path below the directory that was walked. */
@@ -10,7 +12,16 @@ export interface TreeEntry {
   readonly type: "File" | "Directory" | "SymbolicLink";
   /** The target of a symbolic link. */
   readonly target?: string | undefined;
+  /** The path from which to read the entry. It differs from `path` at and below a replaced link. */
+  readonly source: string;
+  /** Whether the entry stands for a symbolic link to `source`. */
+  readonly isReplacedLink: boolean;
   readonly info: FileInfo;
+}
+
+interface WalkRules extends TreeLimits {
+  /** Whether a symbolic link that stays inside the directory is yielded as its target. `allowsLinks` takes precedence. */
+  readonly replacesLinks?: true;
 }
 
 export const smallFiles = {
@@ -48,6 +59,8 @@ interface Level {
   readonly entries: AsyncIterator<Entry>;
   /** Path below the top, with a slash at its end; empty at the top. */
   readonly below: string;
+  /** Like `below`, with replaced links resolved. */
+  readonly source: string;
 }
 
 /**
@@ -62,23 +75,23 @@ interface Level {
 export async function* walkTree(
   files: Files,
   directory: string,
-  limits: TreeLimits,
+  limits: WalkRules,
   label: string,
   budget = new EntryBudget(limits.entries),
 ): AsyncGenerator<TreeEntry> {
   const levels: Level[] = [];
-  const enter = async (below: string) => {
+  const enter = async (below: string, source: string) => {
     if (levels.length >= limits.depth) {
       throw new ArtifactInvalidError(`${label} has more than ${limits.depth} levels of directories`);
     }
-    const path = below === "" ? directory : `${directory}/${below.slice(0, -1)}`;
+    const path = `${directory}/${source}`.slice(0, -1);
     const opened = await mapArtifactErrors(label, () => files.openDirectory(path, limits.entries));
-    levels.push({ opened, entries: opened.read()[Symbol.asyncIterator](), below });
+    levels.push({ opened, entries: opened.read()[Symbol.asyncIterator](), below, source });
     budget.take(opened.count, label);
   };
   let bytes = 0;
   try {
-    await enter("");
+    await enter("", "");
     for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
       const { entries, below, opened } = level;
       const next = await mapArtifactErrors(label, () => entries.next());
@@ -88,25 +101,44 @@ export async function* walkTree(
         continue;
       }
       const path = `${below}${next.value.name}`;
-      const isAllowedLink = limits.allowsLinks && next.value.kind === "Symlink" && next.value.validName;
-      const target = isAllowedLink
-        ? await mapArtifactErrors(label, () => files.readLink(`${directory}/${path}`))
-        : undefined;
-      const type = target ? "SymbolicLink" : plainKind(next.value, `${label}: "${path}"`);
+      const isLink = next.value.kind === "Symlink" && next.value.validName;
+      const target =
+        isLink && limits.allowsLinks
+          ? await mapArtifactErrors(label, () => files.readLink(`${directory}/${path}`))
+          : undefined;
+      const entryLabel = `${label}: "${path}"`;
+      const listed = { path: `${level.source}${next.value.name}`, info: next.value };
+      const isReplacedLink = isLink && !target && limits.replacesLinks === true;
+      const { path: source, info } = isReplacedLink
+        ? await resolveLink(files, directory, listed.path, entryLabel)
+        : listed;
+      if (
+        isReplacedLink &&
+        levels.some((parent) => isInside({ path: `./${parent.source}`, directory: `./${source}` }))
+      ) {
+        throw new ArtifactInvalidError(
+          `${entryLabel} is a symbolic link to a directory that contains it; remove the link`,
+        );
+      }
+      const type = target ? "SymbolicLink" : plainKind({ ...next.value, ...info }, entryLabel);
       const violation = checkRelativePath(path);
       if (violation !== undefined) {
         throw new ArtifactInvalidError(`${label}: ${violation.message}; ${violation.advice}`);
       }
-      if (type === "File") bytes += next.value.sizeBytes;
+      if (type === "File") bytes += info.sizeBytes;
       if (bytes > limits.bytes)
         throw new ArtifactInvalidError(`${label} contains more than ${showBytes(limits.bytes)}`);
-      yield { path, type, target, info: next.value };
-      if (type === "Directory") await enter(`${path}/`);
+      yield { path, type, target, source, isReplacedLink, info };
+      if (type === "Directory") await enter(`${path}/`, `${source}/`);
     }
   } finally {
     for (const { opened } of levels) await opened.close();
   }
 }
+
+/** Walks a directory artifact. Staging rejects links, so they are replaced with their targets. */
+export const walkArtifact: typeof walkTree = (files, directory, limits, label, budget) =>
+  walkTree(files, directory, { ...limits, replacesLinks: true }, label, budget);
 
 /**
  * Returns the type of an entry that may be stored. Links are rejected, because they can point to files outside the Run.

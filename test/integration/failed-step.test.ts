@@ -101,7 +101,8 @@ test("the files of a step that fail-fast has cancelled are listed, but are not a
 });
 
 test("a later step and exec can reach rejected artifacts, and the valid artifacts are stored", async () => {
-  const write = 'cd "$KRUNTIME_ARTIFACTS_DIR"; touch plot; mkdir model; echo 42 > model/v1; ln -s v1 model/latest';
+  const write =
+    'cd "$KRUNTIME_ARTIFACTS_DIR"; touch plot; mkdir model; echo 42 > model/v1; ln -s /etc/passwd model/users';
   const steps = [
     { name: "train", run: write },
     { name: "rescue", if: "failure()", run: 'cp -rL ~/unstored-artifacts/* "$KRUNTIME_ARTIFACTS_DIR"' },
@@ -112,8 +113,19 @@ test("a later step and exec can reach rejected artifacts, and the valid artifact
     message: expect.stringContaining("are in ~/unstored-artifacts"),
   });
   expect((await krt("artifact", "list", "rejected", "-o", "name")).out).toBe("a/model\na/train/plot\n");
-  const read = await krt("workflow", "exec", "rejected", "--", "sh", "-c", "cat ~/unstored-artifacts/model/latest");
+  const read = await krt("workflow", "exec", "rejected", "--", "sh", "-c", "cat ~/unstored-artifacts/model/v1");
   expect(read.out).toBe("42\n");
+});
+
+test("a link inside an artifact arrives as a copy, and the log names it", async () => {
+  const build = { run: 'cd "$KRUNTIME_ARTIFACTS_DIR"; mkdir model; echo 42 > model/v1; ln -s v1 model/latest' };
+  const artifacts = [{ from: "jobs.a.artifacts.model", path: "model" }];
+  const check = { artifacts, run: "test ! -L model/latest; grep 42 model/latest" };
+  const jobs = { a: { "runs-on": "bash", steps: [build] }, b: { "runs-on": "bash", needs: ["a"], steps: [check] } };
+  await cluster.create(workflowRuns, workflowRun("linked", jobs));
+  expect((await ended("linked", 1))?.phase).toBe("Succeeded");
+  const { out, err } = await krt("workflow", "logs", "linked");
+  expect(out + err).toContain('artifact "model": the symbolic link "latest" is stored as a copy of "v1"');
 });
 
 test("a step is retried only for the exit codes that it lists", async () => {

@@ -1,4 +1,6 @@
+import { hasNoResults } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
+import { describeReplacedLinks } from "#runtime/artifacts/replaced-links.ts";
 import type { ExecutionExit } from "#runtime/executor-client.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
@@ -56,6 +58,11 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
     const hasSucceeded = "exit" in end && end.exit.cause === "exited" && end.exit.exitCode === 0;
     attempt.sharing = await reviewSharing(deps.files, attempt.run, attempt.layout, hasSucceeded, attempt.log.secrets);
     for (const warning of attempt.sharing?.warnings ?? []) await log.system(attempt.log.mask(warning));
+    // The log ends before the upload starts. A program that was stopped has no time for another walk.
+    if ("exit" in end && end.exit.cause === "exited" && !hasNoResults(deps.files, attempt.layout)) {
+      const lines = await describeReplacedLinks(deps.files, attempt.layout.artifacts, deps.artifactLimits);
+      for (const line of lines) await log.system(attempt.log.mask(line));
+    }
     await attempt.log.end(attempt.run, attempt.layout);
     if ("exit" in end && end.exit.cause === "executor-stopped" && !context.isLeaving()) {
       // The kubelet also stops the executor's container when it evicts the Pod, and it signals the agent last.
