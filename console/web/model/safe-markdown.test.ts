@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { Tokenizer } from "marked";
+import { expect, test, vi } from "vitest";
 import { type SafeNode, safeMarkdown } from "./safe-markdown.ts";
 
 function html(node: SafeNode): string {
@@ -19,6 +20,33 @@ test.each([
   ["<svg><script>x()</script></svg><iframe src=x></iframe><style>*{}</style><button>a</button>", "<p>a</>"],
 ])("%j becomes %s", (markdown, want) => {
   expect(safeMarkdown(markdown).map(html).join("")).toBe(want);
+});
+
+test.each([
+  ["emStrong", "_load failed for *args\n"],
+  ["del", "~a "],
+  ["link", "[a]("],
+  ["inlineText", "*"],
+  ["url", "_"],
+] as const)("the characters that %s searches grow linearly for many %j", (method, unit) => {
+  using search = vi.spyOn(Tokenizer.prototype, method);
+  function searched(length: number): number {
+    search.mockClear();
+    safeMarkdown(`x ${unit.repeat(length / unit.length)}`);
+    return search.mock.calls.reduce((sum, [source]) => sum + source.length, 0);
+  }
+  expect(searched(8000)).toBeLessThan(2.5 * searched(4000));
+});
+
+test("long spans are formatted, and short spans also after many unpaired delimiters", () => {
+  const long = "a".repeat(2000);
+  const render = (markdown: string) => safeMarkdown(markdown).map(html).join("");
+  expect(render(`**${long}** https://example.com/${long}`)).toContain(
+    `<strong>${long}</> <a href=https://example.com/${long}>`,
+  );
+  expect(render(`${"_a ".repeat(2000)}\n\n**bold** ~~old~~ [a](https://example.com/) a@example.com`)).toContain(
+    "<p><strong>bold</> <del>old</> <a href=https://example.com/>a</> <a href=mailto:a@example.com>a@example.com</></>",
+  );
 });
 
 test("extreme nesting does not throw", () => {

@@ -4,6 +4,7 @@
  */
 import { marked } from "marked";
 import { type DefaultTreeAdapterTypes, parseFragment } from "parse5";
+import { BoundedTokenizer } from "./bounded-tokenizer.ts";
 
 /** An image without a host, which can only refer to an artifact. */
 export interface ArtifactImageNode {
@@ -35,7 +36,8 @@ const maxDepth = 40;
 
 export function safeMarkdown(markdown: string): SafeNode[] {
   try {
-    return parseFragment(marked.parse(markdown, { async: false })).childNodes.flatMap((node) => sanitize(node, 0));
+    const html = marked.parse(markdown, { async: false, tokenizer: new BoundedTokenizer() });
+    return parseFragment(html).childNodes.flatMap((node) => sanitize(node, 0));
   } catch {
     // The Markdown parser is recursive, and fails on thousands of nested quotes.
     return [{ tag: "pre", attributes: {}, children: [markdown] }];
