@@ -79,7 +79,7 @@ spec:
               properties:
                 name:
                   type: string
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   maxLength: 63
             spec:
               description: Specification of the items, and of the program to run for each item.
@@ -181,7 +181,7 @@ spec:
                 runtime:
                   description: Name of the Runtime that executes the items.
                   type: string
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
                 source:
@@ -207,13 +207,13 @@ spec:
                     inlinePath:
                       description: File name under which the inline source of a function is saved.
                       type: string
-                      pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                      pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                       minLength: 1
                       maxLength: 4096
                     archive:
                       description: A small folder as a tar.gz archive in base64. The archive can contain only files and directories. Use `upload` for a larger folder.
                       type: string
-                      pattern: ^[A-Za-z0-9+/]+={0,2}$
+                      pattern: ^(?:Use Base64 without line breaks.){0}[A-Za-z0-9+/]+={0,2}$
                       minLength: 1
                       maxLength: 262144
                     upload:
@@ -226,7 +226,7 @@ spec:
                         digest:
                           description: SHA-256 digest of the content.
                           type: string
-                          pattern: ^sha256:[0-9a-f]{64}$
+                          pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                           maxLength: 71
                         sizeBytes:
                           description: Size of the content in bytes.
@@ -246,13 +246,13 @@ spec:
                     credentialsSecretName:
                       description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                 entrypoint:
                   description: Path of the script to run in the Git repository or folder. Defaults to `script`.
                   type: string
-                  pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                  pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                   minLength: 1
                   maxLength: 4096
                 args:
@@ -272,7 +272,7 @@ spec:
                 itemTimeout:
                   description: Maximum duration of one attempt of an item. If not set, there is no limit.
                   type: string
-                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 backoffLimitPerIndex:
                   description: Number of times to retry a failed item. Defaults to 0.
@@ -308,7 +308,7 @@ spec:
                         digest:
                           description: SHA-256 digest of the content.
                           type: string
-                          pattern: ^sha256:[0-9a-f]{64}$
+                          pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                           maxLength: 71
                         sizeBytes:
                           description: Size of the content in bytes.
@@ -362,13 +362,13 @@ spec:
                                 path:
                                   description: Path of the artifact, relative to the root of the store.
                                   type: string
-                                  pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                  pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                   minLength: 1
                                   maxLength: 4096
                                 volumeClaimName:
                                   description: Name of the PersistentVolumeClaim that holds the store.
                                   type: string
-                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                   minLength: 1
                                   maxLength: 253
                             s3:
@@ -396,7 +396,7 @@ spec:
                         digest:
                           description: SHA-256 digest of the stored artifact.
                           type: string
-                          pattern: ^sha256:[0-9a-f]{64}$
+                          pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                           maxLength: 71
                         contentType:
                           description: Media type of the artifact.
@@ -440,7 +440,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the content.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           sizeBytes:
                             description: Size of the content in bytes.
@@ -478,7 +478,7 @@ spec:
                       name:
                         description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                         type: string
-                        pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                        pattern: ^(?:Use only letters, digits and underscores, and do not start with a digit.){0}[A-Za-z_][A-Za-z0-9_]*$
                         minLength: 1
                         maxLength: 256
                       value:
@@ -502,13 +502,13 @@ spec:
                               name:
                                 description: Name of the Secret or ConfigMap.
                                 type: string
-                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                               key:
                                 description: Key to read. Its value must be text, not binary data.
                                 type: string
-                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 minLength: 1
                                 maxLength: 253
                               optional:
@@ -524,13 +524,13 @@ spec:
                               name:
                                 description: Name of the Secret or ConfigMap.
                                 type: string
-                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                               key:
                                 description: Key to read. Its value must be text, not binary data.
                                 type: string
-                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 minLength: 1
                                 maxLength: 253
                               optional:
@@ -594,13 +594,13 @@ spec:
                                   path:
                                     description: Path of the artifact, relative to the root of the store.
                                     type: string
-                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
                                     description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
@@ -628,7 +628,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the stored artifact.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           contentType:
                             description: Media type of the artifact.
@@ -653,7 +653,7 @@ spec:
                       path:
                         description: Destination path of the artifact, relative to the working directory.
                         type: string
-                        pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
+                        pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
                         minLength: 1
                         maxLength: 4096
                       initial:
@@ -683,7 +683,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
-                        pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                        pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                         maxLength: 100
                     extras:
                       description: Extras of the Python project to install. Defaults to none.
@@ -692,12 +692,12 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
-                        pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                        pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                         maxLength: 100
                     timeout:
                       description: Maximum duration of the installation. Defaults to 10m.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                     env:
                       description: Environment variables for the installer, such as `PIP_INDEX_URL`. The program does not receive them.
@@ -717,7 +717,7 @@ spec:
                           name:
                             description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                             type: string
-                            pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                            pattern: ^(?:Use only letters, digits and underscores, and do not start with a digit.){0}[A-Za-z_][A-Za-z0-9_]*$
                             minLength: 1
                             maxLength: 256
                           value:
@@ -741,13 +741,13 @@ spec:
                                   name:
                                     description: Name of the Secret or ConfigMap.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                                   key:
                                     description: Key to read. Its value must be text, not binary data.
                                     type: string
-                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                     minLength: 1
                                     maxLength: 253
                                   optional:
@@ -763,13 +763,13 @@ spec:
                                   name:
                                     description: Name of the Secret or ConfigMap.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                                   key:
                                     description: Key to read. Its value must be text, not binary data.
                                     type: string
-                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                     minLength: 1
                                     maxLength: 253
                                   optional:
@@ -850,7 +850,7 @@ spec:
                     name:
                       description: Name of the workspace, in the namespace of the Run.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     kind:
@@ -1054,7 +1054,7 @@ spec:
                                 digest:
                                   description: SHA-256 digest of the content.
                                   type: string
-                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                   maxLength: 71
                                 sizeBytes:
                                   description: Size of the content in bytes.
@@ -1108,13 +1108,13 @@ spec:
                                         path:
                                           description: Path of the artifact, relative to the root of the store.
                                           type: string
-                                          pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                          pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                           minLength: 1
                                           maxLength: 4096
                                         volumeClaimName:
                                           description: Name of the PersistentVolumeClaim that holds the store.
                                           type: string
-                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                           minLength: 1
                                           maxLength: 253
                                     s3:
@@ -1142,7 +1142,7 @@ spec:
                                 digest:
                                   description: SHA-256 digest of the stored artifact.
                                   type: string
-                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                   maxLength: 71
                                 contentType:
                                   description: Media type of the artifact.
@@ -1186,7 +1186,7 @@ spec:
                                   digest:
                                     description: SHA-256 digest of the content.
                                     type: string
-                                    pattern: ^sha256:[0-9a-f]{64}$
+                                    pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                     maxLength: 71
                                   sizeBytes:
                                     description: Size of the content in bytes.
@@ -1245,13 +1245,13 @@ spec:
                                   path:
                                     description: Path of the artifact, relative to the root of the store.
                                     type: string
-                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
                                     description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
@@ -1279,7 +1279,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the stored artifact.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           contentType:
                             description: Media type of the artifact.

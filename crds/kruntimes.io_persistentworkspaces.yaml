@@ -104,7 +104,7 @@ spec:
                 runtime:
                   description: Name of the Runtime whose workspace volume holds the directory.
                   type: string
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
                 mode:
@@ -127,7 +127,7 @@ spec:
                     image:
                       description: Image in which Runs execute, instead of the Runtime's image. Scripts without a `#!` line run with `sh`.
                       type: string
-                      pattern: ^[A-Za-z0-9][-\w.:/@]*$
+                      pattern: ^(?:Use the name of an image, such as python:3.13.){0}[A-Za-z0-9][-\w.:/@]*$
                       maxLength: 512
                     requests:
                       description: Resources of the container in which Runs execute, up to the Runtime's `isolatedPods.maxResources`. A resource that is not listed there must fit into the Runtime's capacity. The Runs of the workspace do not need to request them again.
@@ -154,12 +154,12 @@ spec:
                           name:
                             description: Host name of the service. Its container is named `service-NAME`.
                             type: string
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                             maxLength: 55
                           image:
                             description: Image of the service. It runs with its default command.
                             type: string
-                            pattern: ^[A-Za-z0-9][-\w.:/@]*$
+                            pattern: ^(?:Use the name of an image, such as python:3.13.){0}[A-Za-z0-9][-\w.:/@]*$
                             maxLength: 512
                           env:
                             description: Environment variables of the service.
@@ -176,7 +176,7 @@ spec:
                                 name:
                                   description: Name of the variable.
                                   type: string
-                                  pattern: ^[A-Za-z_][-\w.]*$
+                                  pattern: ^(?:Use only letters, digits, underscores, hyphens and dots, and start with a letter or an underscore.){0}[A-Za-z_][-\w.]*$
                                   maxLength: 256
                                 value:
                                   description: Value of the variable.
@@ -192,13 +192,13 @@ spec:
                                     name:
                                       description: Name of the Secret or ConfigMap.
                                       type: string
-                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1
                                       maxLength: 253
                                     key:
                                       description: Key to read. Its value must be text, not binary data.
                                       type: string
-                                      pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                      pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       minLength: 1
                                       maxLength: 253
                                     optional:
@@ -236,13 +236,13 @@ spec:
                     name:
                       description: Name of the saved workspace. It must have the same Runtime.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     archive:
                       description: The value of `status.save.archive` in the saved workspace.
                       type: string
-                      pattern: ^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
+                      pattern: ^(?:Use the form NAME@sha256:DIGEST, as in the status of a saved workspace.){0}[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
                       maxLength: 200
                 ttlSecondsAfterUnused:
                   description: Number of seconds for which the workspace can be unused before it is deleted. If not set, it is never deleted automatically.
@@ -348,7 +348,7 @@ spec:
                     archive:
                       description: Identifies the saved files. Set when the save has succeeded.
                       type: string
-                      pattern: ^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
+                      pattern: ^(?:Use the form NAME@sha256:DIGEST, as in the status of a saved workspace.){0}[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
                       maxLength: 200
                     image:
                       description: Image of the workspace's Pod.

@@ -75,7 +75,7 @@ spec:
               properties:
                 name:
                   type: string
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   maxLength: 40
             spec:
               description: Desired state of the pool of warm Pods.
@@ -201,7 +201,7 @@ spec:
                     idleTimeout:
                       description: How long a Pod must be unneeded before it is removed, from 1s to 24h. Defaults to 5m.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                 isolatedPods:
                   description: "Single-use Pods for Runs and jobs that set `isolation: Pod`. These Pods do not count toward `replicas`."
@@ -231,7 +231,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
-                        pattern: ^([A-Za-z0-9][-\w.:/@]*\*?|\*)$
+                        pattern: ^(?:Use the name of an image, or the start of a name followed by an asterisk.){0}([A-Za-z0-9][-\w.:/@]*\*?|\*)$
                         maxLength: 512
                     maxResources:
                       description: Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that an isolated job can request for its Pod. A job cannot change a resource that is not listed.
@@ -444,7 +444,7 @@ spec:
                         volumeClaimName:
                           description: Name of the PersistentVolumeClaim that holds the artifacts. Runtimes that exchange artifacts must use the same claim.
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
                     s3:
@@ -456,7 +456,7 @@ spec:
                         bucket:
                           description: Name of the bucket.
                           type: string
-                          pattern: ^[^/]+$
+                          pattern: ^(?:Use the name of a bucket, without a slash.){0}[^/]+$
                           minLength: 1
                           maxLength: 255
                         prefix:
@@ -477,7 +477,7 @@ spec:
                         credentialsSecretName:
                           description: Name of a Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. It is mounted only into the kruntimes agent container. If not set, the Pod's identity is used.
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
                         caBundle:
@@ -497,7 +497,7 @@ spec:
                     artifactRetention:
                       description: How long new artifacts are kept after their run has finished, in hours, minutes or seconds, such as `168h`. Steps can override it with `retention-days`. By default, artifacts are kept as long as their run, and the `retention-days` input of `actions/upload-artifact` is ignored.
                       type: string
-                      pattern: ^[1-9][0-9]{0,4}[hms]$
+                      pattern: ^(?:Use a number from 1 to 99999 followed by h, m or s, such as 30m.){0}[1-9][0-9]{0,4}[hms]$
                       maxLength: 6
                     maxArtifactBytes:
                       description: Maximum number of bytes in one artifact, up to 128 GiB. A directory is measured compressed. The artifacts of one Run, and an unpacked directory, can have twice this size or 10 GiB, whichever is more. Defaults to 4 GiB.
@@ -540,7 +540,7 @@ spec:
                     serviceAccountName:
                       description: Name of a ServiceAccount in the same namespace. It must not belong to kruntimes.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     audiences:
@@ -551,7 +551,7 @@ spec:
                       items:
                         description: An audience, such as `vault`.
                         type: string
-                        pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                        pattern: ^(?:Use only letters, digits and the characters _.:/@=+~%- without spaces.){0}[A-Za-z0-9_.:/@=+~%-]+$
                         minLength: 1
                         maxLength: 512
                 secrets:
@@ -561,7 +561,7 @@ spec:
                   x-kubernetes-list-type: set
                   items:
                     type: string
-                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     minLength: 1
                     maxLength: 253
                 configMaps:
@@ -571,7 +571,7 @@ spec:
                   x-kubernetes-list-type: set
                   items:
                     type: string
-                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     minLength: 1
                     maxLength: 253
                 agent:
@@ -612,7 +612,7 @@ spec:
                   properties:
                     maxUnavailable:
                       description: Number or percentage (rounded up) of Pods that can be unavailable when the cluster or a quota has no capacity for new Pods. The controller then removes old Pods that have no Run and no workspace, but never the last working Pod. If 0, the rollout waits for capacity. Defaults to 1.
-                      pattern: ^(100|[1-9]?[0-9])%$
+                      pattern: ^(?:Use a whole percentage from 0% to 100%.){0}(100|[1-9]?[0-9])%$
                       minimum: 0
                       x-kubernetes-int-or-string: true
                       anyOf:
@@ -621,7 +621,7 @@ spec:
                     waitTimeout:
                       description: How long a rollout or a scale-down waits for the tasks, jobs and unsaved workspaces of a Pod. If `drain.timeout` is longer, it applies instead. Defaults to 6h, and can be at most 168h.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                 disruptionBudget:
                   description: Settings of the PodDisruptionBudget `runtime-NAME`, which blocks the eviction of busy Pods.
@@ -633,7 +633,7 @@ spec:
                 terminationGracePeriod:
                   description: Time between SIGTERM and SIGKILL when a task or a workflow step is stopped, times out, or outlasts a drain. Must be from 2s to 10m. Defaults to 2s.
                   type: string
-                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 drain:
                   description: How Pods are drained when they are replaced.
@@ -642,7 +642,7 @@ spec:
                     timeout:
                       description: How long a Pod can continue its work when it is deleted or its node is drained. A rollout also waits this long for sessions and functions. Defaults to 5m.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                 port:
                   description: Not supported. An object that sets this field is rejected.

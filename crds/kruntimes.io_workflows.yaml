@@ -172,19 +172,19 @@ spec:
                         credentialsSecretName:
                           description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
                         directory:
                           description: Directory in the repository whose contents the jobs get. Defaults to the whole repository.
                           type: string
-                          pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                          pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                           minLength: 1
                           maxLength: 4096
                         runs-on:
                           description: Name of the Runtime that fetches the repository. It must have the same artifact store as the Runtimes of the jobs.
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
                     artifact:
@@ -234,13 +234,13 @@ spec:
                                 path:
                                   description: Path of the artifact, relative to the root of the store.
                                   type: string
-                                  pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                  pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                   minLength: 1
                                   maxLength: 4096
                                 volumeClaimName:
                                   description: Name of the PersistentVolumeClaim that holds the store.
                                   type: string
-                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                   minLength: 1
                                   maxLength: 253
                             s3:
@@ -268,7 +268,7 @@ spec:
                         digest:
                           description: SHA-256 digest of the stored artifact.
                           type: string
-                          pattern: ^sha256:[0-9a-f]{64}$
+                          pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                           maxLength: 71
                         contentType:
                           description: Media type of the artifact.
@@ -314,7 +314,7 @@ spec:
                           x-kubernetes-list-type: atomic
                           items:
                             type: string
-                            pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                            pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                             maxLength: 100
                         extras:
                           description: Extras of the Python project to install. Defaults to none.
@@ -323,12 +323,12 @@ spec:
                           x-kubernetes-list-type: atomic
                           items:
                             type: string
-                            pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                            pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                             maxLength: 100
                         timeout:
                           description: Maximum duration of the installation. Defaults to 10m.
                           type: string
-                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
                         env:
                           description: "Environment variables for the installer, such as `PIP_INDEX_URL`. Steps do not receive them. Each value is a literal, `${{ secrets.NAME }}` or `{valueFrom: ...}`."
@@ -378,7 +378,7 @@ spec:
                       timeout:
                         description: Maximum duration of the job. Waiting behind other work before the first step does not count.
                         type: string
-                        pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                        pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                       continue-on-error:
                         description: If true, a failure of this job does not fail the WorkflowRun.
@@ -445,7 +445,7 @@ spec:
                           audience:
                             description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
                             type: string
-                            pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                            pattern: ^(?:Use only letters, digits and the characters _.:/@=+~%- without spaces.){0}[A-Za-z0-9_.:/@=+~%-]+$
                             minLength: 1
                             maxLength: 512
                       isolation:
@@ -468,12 +468,12 @@ spec:
                           backoff:
                             description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           maxBackoff:
                             description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           reasons:
                             description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
@@ -523,7 +523,7 @@ spec:
                             id:
                               description: Identifier of the step, unique within its job.
                               type: string
-                              pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
+                              pattern: ^(?:Use only letters, digits, hyphens and underscores. Start with a letter, and end with a letter or digit.){0}[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                               maxLength: 63
                             name:
                               description: Name of the step. If `id` is not set, the identifier is this name without its spaces.
@@ -541,7 +541,7 @@ spec:
                             timeout:
                               description: Maximum duration of the step.
                               type: string
-                              pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                              pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                               maxLength: 32
                             continue-on-error:
                               description: If true, a failure of this step does not fail the job.
@@ -560,12 +560,12 @@ spec:
                                 backoff:
                                   description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 maxBackoff:
                                   description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 reasons:
                                   description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
@@ -614,7 +614,7 @@ spec:
                                   from:
                                     description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.
                                     type: string
-                                    pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
+                                    pattern: ^(?:Use jobs.JOB.artifacts.NAME, jobs.JOB.artifacts, jobs.JOB.instances.*.artifacts.NAME or inputs.NAME.){0}jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
                                     maxLength: 512
                                   pattern:
                                     description: Downloads only the artifacts whose names match this pattern, when `from` ends with `.artifacts`. `*` matches any string, and `?` matches one character.
@@ -624,7 +624,7 @@ spec:
                                   path:
                                     description: Destination path, relative to the job's directory, even if the step sets `working-directory`. If you download several artifacts, this is the destination directory.
                                     type: string
-                                    pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                             run:
@@ -694,7 +694,7 @@ spec:
                                 duration:
                                   description: Time after which the gate resumes automatically. A gate with `approvers` fails instead.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 message:
                                   description: Message that explains what the gate is waiting for.
@@ -778,7 +778,7 @@ spec:
                           itemTimeout:
                             description: Maximum duration of one attempt of an item. If not set, there is no limit.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           backoffLimitPerIndex:
                             description: Number of times to retry a failed item. Defaults to 0.
@@ -877,7 +877,7 @@ spec:
                 timeout:
                   description: Maximum duration of each run, unless the WorkflowRun sets `spec.timeout`.
                   type: string
-                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 ttlSecondsAfterFinished:
                   description: Number of seconds after a run finishes before it is deleted, unless the WorkflowRun sets `spec.ttlSecondsAfterFinished`. A run that another run has called is deleted with its caller instead.
@@ -1018,7 +1018,7 @@ spec:
                             runtime:
                               description: Name of the machine's Runtime.
                               type: string
-                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               minLength: 1
                               maxLength: 63
                             os:

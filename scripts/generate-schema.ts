@@ -2,8 +2,8 @@
 import type { TSchema } from "@sinclair/typebox";
 import { type KindEntry, kinds } from "#api/crd/kinds.ts";
 import { apiVersion } from "#api/labels.ts";
+import { patternAdvice } from "#api/schema/patterns.ts";
 import { unsupportedEntries } from "#api/unsupported/index.ts";
-import { patternAdvice } from "#cli/manifests/pattern-advice.ts";
 import { ConcurrencyForm } from "#workflows/compile/concurrency.ts";
 import { Container, JobIds, Service } from "#workflows/plain/jobs.ts";
 import { On } from "#workflows/plain/triggers.ts";

@@ -9,6 +9,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { ArtifactRef } from "../kinds/artifact-ref.ts";
 import { Enum } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 
 export const uploadsGroup = "uploads.kruntimes.io";
 export const uploadsVersion = "v1alpha1";
@@ -42,7 +43,7 @@ export const UploadRef = Type.Object(
     digest: Type.String({
       description: "SHA-256 digest of the content.",
       maxLength: 71,
-      pattern: "^sha256:[0-9a-f]{64}$",
+      pattern: patterns.digest,
     }),
     sizeBytes: Type.Integer({ description: "Size of the content in bytes.", minimum: 1, maximum: maxUploadBytes }),
   },

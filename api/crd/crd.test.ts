@@ -1,6 +1,7 @@
 import { Type } from "@sinclair/typebox";
 import { expect, test } from "vitest";
 import { type CelRule, immutable } from "../schema/kind.ts";
+import { patternAdvice, patterns, withAdvice, withoutAdvice } from "../schema/patterns.ts";
 import { customResourceDefinition } from "./crd.ts";
 import { type Kind, kinds } from "./kinds.ts";
 import { type Structural, structural } from "./structural.ts";
@@ -17,6 +18,20 @@ test.each(every)("the schema of %s is structural and bounded, and describes ever
   if (kinds[kind].status) expect(schemaViolations(status ?? {})).toEqual([]);
   expect(schema.required).toEqual(["spec"]);
   expect(walk(schema).length).toBeGreaterThan(walk(spec).length);
+});
+
+test.each(Object.values(patterns))("advice does not change what the pattern %s accepts", (pattern) => {
+  const explained = withAdvice(pattern);
+  expect(explained).toMatch(/^\^\(\?:Use [^()[\]{}\\|]+\.\)\{0\}/);
+  expect(withoutAdvice(explained)).toBe(pattern);
+  const [before, after] = [new RegExp(pattern, "u"), new RegExp(explained, "u")];
+  for (const text of ["", ".", "a", "A-", "/a", "a/../b", "5m", "inputs.a", `${patternAdvice.get(pattern)}a`]) {
+    expect(after.test(text), text).toBe(before.test(text));
+  }
+});
+
+test("a pattern without advice is rejected", () => {
+  expect(() => withAdvice("^new$")).toThrow("has no advice");
 });
 
 test.each(every)("every CEL rule of %s uses only cheap operations and fields that the server can see", (kind) => {

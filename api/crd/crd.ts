@@ -1,9 +1,10 @@
 import type { Column } from "../kind-records.ts";
 import { apiVersion, group, labels, version } from "../labels.ts";
 import type { CelRule } from "../schema/kind.ts";
+import { withAdvice } from "../schema/patterns.ts";
 import { withGoFields } from "../unsupported/go-fields.ts";
 import type { KindEntry } from "./kinds.ts";
-import { type Structural, structural } from "./structural.ts";
+import { mapMembers, type Structural, structural } from "./structural.ts";
 
 /** The parts of an apiextensions.k8s.io/v1 CustomResourceDefinition that kruntimes uses. */
 export interface CustomResourceDefinition {
@@ -84,7 +85,7 @@ export function customResourceDefinition(entry: KindEntry, transition?: CelRule)
                 }
               : {}),
           },
-          schema: { openAPIV3Schema: objectSchema(entry, transition) },
+          schema: { openAPIV3Schema: explained(objectSchema(entry, transition)) },
         },
       ],
     },
@@ -109,6 +110,18 @@ function objectSchema(entry: KindEntry, transition: CelRule | undefined): Struct
       spec: withGoFields(entry.resource.kind, structural(entry.spec, "$.spec")),
       ...(status && { status }),
     },
+  };
+}
+
+/** Adds advice to every pattern, so that kubectl's errors explain the rule in words. */
+function explained(node: Structural): Structural {
+  const { pattern, properties, additionalProperties, items } = node;
+  return {
+    ...node,
+    ...(pattern !== undefined && { pattern: withAdvice(pattern) }),
+    ...(properties && { properties: mapMembers(properties, (_, member) => explained(member)) }),
+    ...(additionalProperties && { additionalProperties: explained(additionalProperties) }),
+    ...(items && { items: explained(items) }),
   };
 }
 

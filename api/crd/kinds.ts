@@ -10,7 +10,7 @@ import { ActionSpec, ActionStatus, WorkflowSpec, WorkflowStatus } from "../kinds
 import { WorkflowActionSpec, WorkflowActionStatus } from "../kinds/workflow-action.ts";
 import { WorkflowRunSpec, WorkflowRunStatus } from "../kinds/workflow-run.ts";
 import { maxLabelLength, maxRuntimeName } from "../names.ts";
-import { patterns } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 
 /** Limits on metadata.name that are stricter than the Kubernetes limits, with the reason. */
 export interface NameBounds {

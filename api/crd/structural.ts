@@ -94,9 +94,9 @@ interface Nested {
   readonly items?: TSchema;
 }
 
-function mapMembers(
-  members: Readonly<Record<string, TSchema>>,
-  fn: (name: string, member: TSchema) => Structural,
+export function mapMembers<Member>(
+  members: Readonly<Record<string, Member>>,
+  fn: (name: string, member: Member) => Structural,
 ): Record<string, Structural> {
   return Object.fromEntries(Object.entries(members).map(([name, member]) => [name, fn(name, member)]));
 }

@@ -19,6 +19,7 @@ export const ResultsQuery = Closed({
       description: "Reads the contents of the items' files instead of results, as `SEGMENT.PAGE`. A page has 2 MiB.",
       pattern: "^[0-9]{1,9}\\.[0-9]{1,9}$",
       maxLength: 19,
+      "x-expected": "two numbers in the form SEGMENT.PAGE",
     }),
   ),
 });

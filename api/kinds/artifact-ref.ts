@@ -1,5 +1,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { Enum, ObjectName, RelativePath, Time } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 
 /** The location of an artifact. Having a reference does not grant access to the artifact. */
 export const ArtifactRef = Type.Object(
@@ -41,7 +42,7 @@ export const ArtifactRef = Type.Object(
     digest: Type.String({
       description: "SHA-256 digest of the stored artifact.",
       maxLength: 71,
-      pattern: "^sha256:[0-9a-f]{64}$",
+      pattern: patterns.digest,
     }),
     contentType: Type.Optional(Type.String({ description: "Media type of the artifact.", maxLength: 255 })),
     executable: Type.Optional(

@@ -3,6 +3,7 @@ import { maxRetentionDays } from "../artifacts/retention.ts";
 import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batches/limits.ts";
 import { maxIdentityLength } from "../kubernetes/identity.ts";
 import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 import { retryReasons } from "../status/reasons.ts";
 import { itemSettings } from "./chunk.ts";
 import { Limits } from "./limits.ts";
@@ -11,7 +12,7 @@ import { backoffFields, ExitCodes } from "./retry.ts";
 import { JobSource } from "./workflow-source.ts";
 
 /** The pattern for job IDs and step names. */
-export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
+export const identifierPattern = patterns.identifier;
 
 /** An unsupported GitHub Actions key. It is declared so that it survives pruning and admission can reject it. */
 const foreign = () =>
@@ -161,8 +162,7 @@ export const StepSpec = Type.Object(
             description:
               "Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.",
             maxLength: 512,
-            pattern:
-              "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts$|^inputs\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.instances\\.\\*\\.artifacts(\\..+)?$",
+            pattern: patterns.artifactSource,
           }),
           pattern: Type.Optional(
             Type.String({

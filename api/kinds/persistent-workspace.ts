@@ -13,17 +13,17 @@ import {
   reasonAndMessage,
   Time,
 } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 import { archivePattern } from "../workspaces/archive.ts";
 import { HistoryFields } from "./history.ts";
 import { KeyRef } from "./run.ts";
 
 export const workspacePhases = ["Pending", "Bound", "Lost", "Released"] as const;
 
-const Image = (description: string) =>
-  Type.String({ description, maxLength: 512, pattern: "^[A-Za-z0-9][-\\w.:/@]*$" });
+const Image = (description: string) => Type.String({ description, maxLength: 512, pattern: patterns.image });
 
 const ServiceVariable = Type.Object({
-  name: Type.String({ description: "Name of the variable.", maxLength: 256, pattern: "^[A-Za-z_][-\\w.]*$" }),
+  name: Type.String({ description: "Name of the variable.", maxLength: 256, pattern: patterns.containerVariable }),
   value: Type.Optional(Type.String({ description: "Value of the variable.", maxLength: 32768 })),
   secretKeyRef: Type.Optional(
     KeyRef("Reads the value from a Secret instead. The Secret must be listed in the Runtime's `spec.secrets`."),
@@ -34,7 +34,7 @@ const PodService = Type.Object({
   name: Type.String({
     description: "Host name of the service. Its container is named `service-NAME`.",
     maxLength: 55,
-    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$",
+    pattern: patterns.label,
   }),
   image: Image("Image of the service. It runs with its default command."),
   env: Type.Optional(

@@ -1,9 +1,10 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { AtomicList, ObjectName } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 
 /** The pattern excludes `$`, so an audience cannot be an expression. */
 const Audience = (description: string) =>
-  Type.String({ description, minLength: 1, maxLength: 512, pattern: "^[A-Za-z0-9_.:/@=+~%-]+$" });
+  Type.String({ description, minLength: 1, maxLength: 512, pattern: patterns.identityValue });
 
 export const RuntimeIdentity = Type.Object(
   {

@@ -4,6 +4,7 @@ import { Type } from "@sinclair/typebox";
 import { maxRetentionDays } from "../artifacts/retention.ts";
 import { UploadRef } from "../artifacts/upload-api.ts";
 import { AtomicList, DataKey, Duration, ObjectName, Quantity, WorkingPath } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 import { maxInlineArchiveBytes } from "../sources/folder.ts";
 import { ChunkSpec } from "./chunk.ts";
 
@@ -23,7 +24,7 @@ export const Source = Type.Object(
           "A small folder as a tar.gz archive in base64. The archive can contain only files and directories. Use `upload` for a larger folder.",
         minLength: 1,
         maxLength: (maxInlineArchiveBytes / 3) * 4,
-        pattern: "^[A-Za-z0-9+/]+={0,2}$",
+        pattern: patterns.base64,
       }),
     ),
     upload: Type.Optional(
@@ -298,7 +299,7 @@ export const Mode = Type.Object(
             Type.String({
               description:
                 "A second path for the working directory, such as `/home/user`, for programs that expect a fixed path. File operations accept this path, and `$HOME` leads to the working directory. With `isolation: Pod` on Kubernetes, commands can use the path too. The path is a real directory if the Runtime sets `isolatedPods.mountHome`. Otherwise it is a symbolic link, which requires that `/home` is writable and does not contain the path.",
-              pattern: "^/home/[a-z_][a-z0-9_-]*$",
+              pattern: patterns.home,
               maxLength: 38,
             }),
           ),

@@ -16,11 +16,11 @@ import {
   ObjectName,
   ObservedGeneration,
   onCreation,
-  patterns,
   Quantity,
   reasonAndMessage,
   Time,
 } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 import { retryableRunFailures } from "../status/reasons.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { ChunkReport } from "./chunk.ts";
@@ -186,7 +186,7 @@ export const RunArtifactInput = Type.Object({
 export type RunArtifactInput = Static<typeof RunArtifactInput>;
 
 const PackageSets = (description: string) =>
-  AtomicList(Type.String({ pattern: "^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$", maxLength: 100 }), {
+  AtomicList(Type.String({ pattern: patterns.plainName, maxLength: 100 }), {
     description,
     maxItems: 32,
   });

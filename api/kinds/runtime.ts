@@ -9,9 +9,9 @@ import {
   ObjectName,
   ObservedGeneration,
   Opaque,
-  patterns,
   Quantity,
 } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 import { Limits } from "./limits.ts";
 import { RuntimeIdentity } from "./program-identity.ts";
 
@@ -76,7 +76,12 @@ const ArtifactStore = Type.Object(
     s3: Type.Optional(
       Type.Object(
         {
-          bucket: Type.String({ description: "Name of the bucket.", minLength: 1, maxLength: 255, pattern: "^[^/]+$" }),
+          bucket: Type.String({
+            description: "Name of the bucket.",
+            minLength: 1,
+            maxLength: 255,
+            pattern: patterns.bucket,
+          }),
           prefix: Type.Optional(Type.String({ description: "Prefix for all object keys.", maxLength: 1024 })),
           region: Type.Optional(
             Type.String({ description: "Region of the bucket. Defaults to `us-east-1`.", maxLength: 128 }),
@@ -124,7 +129,7 @@ const ArtifactStore = Type.Object(
       Type.String({
         description:
           "How long new artifacts are kept after their run has finished, in hours, minutes or seconds, such as `168h`. Steps can override it with `retention-days`. By default, artifacts are kept as long as their run, and the `retention-days` input of `actions/upload-artifact` is ignored.",
-        pattern: "^[1-9][0-9]{0,4}[hms]$",
+        pattern: patterns.singleUnitDuration,
         maxLength: 6,
       }),
     ),
@@ -250,7 +255,7 @@ const Rollout = Type.Object(
         description:
           "Number or percentage (rounded up) of Pods that can be unavailable when the cluster or a quota has no capacity for new Pods. The controller then removes old Pods that have no Run and no workspace, but never the last working Pod. If 0, the rollout waits for capacity. Defaults to 1.",
         minimum: 0,
-        pattern: "^(100|[1-9]?[0-9])%$",
+        pattern: patterns.percentage,
       }),
     ),
     waitTimeout: Type.Optional(
@@ -376,7 +381,7 @@ export const RuntimeSpec = Type.Object(
             }),
           ),
           allowedImages: Type.Optional(
-            AtomicList(Type.String({ maxLength: 512, pattern: "^([A-Za-z0-9][-\\w.:/@]*\\*?|\\*)$" }), {
+            AtomicList(Type.String({ maxLength: 512, pattern: patterns.imageFilter }), {
               description:
                 "Images that an isolated job can use in `container` and `services`. An entry without a tag allows all versions of that image, and a final `*` matches any suffix. By default, no image is allowed.",
               maxItems: 128,

@@ -14,6 +14,7 @@ import {
   reasonAndMessage,
   Time,
 } from "../schema/kind.ts";
+import { patterns } from "../schema/patterns.ts";
 
 export const workflowActionPhases = ["Pending", "Succeeded", "Failed"] as const;
 
@@ -54,7 +55,7 @@ export const WorkflowActionSpec = Type.Object(
       description:
         "What to do: `Suspend`, `Resume`, `Stop`, `Terminate`, `Retry` or `Skip`. The controller rejects other values.",
       maxLength: 63,
-      pattern: "^[A-Za-z]{1,63}$",
+      pattern: patterns.action,
       "x-kubernetes-validations": [
         {
           rule: `!(self in [${workflowActionVerbs.map((verb) => `'${verb.toLowerCase()}'`).join(", ")}])`,
@@ -68,7 +69,7 @@ export const WorkflowActionSpec = Type.Object(
           nodeFieldSelector: Selector(),
           outputParameters: OutputParameters("Values for the outputs of the gate, by name."),
           requests: Type.Optional(
-            AtomicList(Type.String({ maxLength: 256, pattern: "^name=[^,]+,startTime=[^,]+$" }), {
+            AtomicList(Type.String({ maxLength: 256, pattern: patterns.gateAttempt }), {
               description:
                 "The requests for approval that you have reviewed, each as `name=JOB/STEP,startTime=TIME`. If set, any other gate keeps waiting.",
               maxItems: 1024,

@@ -1,3 +1,5 @@
+import { patterns } from "../schema/patterns.ts";
+
 /** Variables that kruntimes sets for every Run, in addition to all variables that begin with `KRUNTIME_`. */
 const reservedNames: ReadonlySet<string> = new Set(["HOME", "TMPDIR"]);
 
@@ -10,7 +12,7 @@ export function isReservedVariable(name: string): boolean {
 }
 
 /** Variable names that are valid in shells, Python and JavaScript. */
-export const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;
+export const variableName = new RegExp(patterns.variable);
 
 /**
  * Set to `1` for a background process that kruntimes starts again on another Pod. Such a process does not prevent a

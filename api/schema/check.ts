@@ -7,6 +7,7 @@
 
 import type { TSchema } from "@sinclair/typebox";
 import { isObject } from "#util/json.ts";
+import { patternAdvice } from "./patterns.ts";
 
 /** Rules for the strings that have a `format`. Each returns the problem, or undefined for a valid string. */
 export type Formats = Readonly<Record<string, (text: string) => string | undefined>>;
@@ -139,7 +140,7 @@ function expectation(schema: TSchema): string {
   if (schema.enum) return `one of ${schema.enum.join(", ")}`;
   switch (schema.type) {
     case "string": {
-      const form = schema.pattern === undefined ? "" : ` that matches ${schema.pattern}`;
+      const form = schema.pattern === undefined ? "" : describePattern(schema.pattern);
       return `a string${range(schema.minLength, schema.maxLength, "character")}${form}`;
     }
     case "integer":
@@ -159,6 +160,11 @@ function expectation(schema: TSchema): string {
     default:
       return "any JSON value";
   }
+}
+
+function describePattern(pattern: string): string {
+  const advice = patternAdvice.get(pattern);
+  return advice === undefined ? ` that matches ${pattern}` : `. ${advice.replace(/\.$/, "")}`;
 }
 
 function range(min: number | undefined, max: number | undefined, unit?: string): string {

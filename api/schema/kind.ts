@@ -4,6 +4,7 @@
  */
 import { type SchemaOptions, type Static, type TSchema, type TUnsafe, Type } from "@sinclair/typebox";
 import { maxConditionMessageLength } from "#util/text.ts";
+import { patterns } from "./patterns.ts";
 
 export type { Static, TSchema } from "@sinclair/typebox";
 
@@ -71,19 +72,6 @@ export function AtomicList<T extends TSchema>(item: T, options: SchemaOptions = 
 
 /** An RFC 3339 time, with microseconds where latency matters. */
 export const Time = (description: string) => Type.String({ description, format: "date-time" });
-
-const segment = "([^/.\\x00][^/\\x00]*|\\.[^/.\\x00][^/\\x00]*|\\.\\.[^/\\x00]+)";
-
-/** Patterns that several fields share. The API reference refers to them by name. */
-export const patterns = {
-  duration: "^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$",
-  subdomain: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$",
-  label: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$",
-  relativePath: `^${segment}(/${segment})*$`,
-  workingPath: `^(\\./)*${segment}(/${segment})*$`,
-  inputPath: `^(\\./)*${segment}(/${segment})*$|^\\.$`,
-  dataKey: "^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$",
-} as const;
 
 /** A Go-style duration, such as `90s`, `5m`, `1h30m` or `250ms`. */
 export const Duration = (description: string) =>

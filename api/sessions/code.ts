@@ -55,7 +55,11 @@ export const codeEvents = {
   }),
   part: Closed({
     type: Type.Literal("part"),
-    format: Type.String({ description: "A media type.", pattern: "^[\\w.+-]{1,127}/[\\w.+-]{1,127}$" }),
+    format: Type.String({
+      description: "A media type.",
+      pattern: "^[\\w.+-]{1,127}/[\\w.+-]{1,127}$",
+      "x-expected": "a media type, such as text/plain",
+    }),
     text: Text("The next piece of the coming result in this format. Binary formats are in Base64."),
   }),
   result: Closed({

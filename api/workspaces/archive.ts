@@ -1,7 +1,9 @@
+import { patterns } from "../schema/patterns.ts";
+
 /**
  * A saved workspace is identified by `OBJECT@DIGEST`. The object's name starts with the ID of the save that stored it.
  */
-export const archivePattern = /^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$/;
+export const archivePattern = new RegExp(patterns.archive);
 
 interface ArchiveId {
   readonly name: string;

@@ -1,24 +1,6 @@
-import { identifierPattern } from "#api/kinds/job.ts";
-import { patterns } from "#api/schema/kind.ts";
+import { patternAdvice, patterns, withoutAdvice } from "#api/schema/patterns.ts";
 import type { Scalar } from "./parse.ts";
 import { notAString, type WrongType } from "./wrong-type.ts";
-
-/** Plain-language descriptions of the patterns that several fields share. */
-export const patternAdvice: ReadonlyMap<string, string> = new Map([
-  [patterns.duration, "Use a duration such as 250ms, 90s, 5m or 1h30m."],
-  [
-    patterns.subdomain,
-    "Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.",
-  ],
-  [patterns.label, "Use only lowercase letters, digits and hyphens, and start and end with a letter or digit."],
-  [patterns.relativePath, 'Use a relative path with no empty, "." or ".." segments.'],
-  [patterns.inputPath, 'Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.'],
-  [patterns.workingPath, 'Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.'],
-  [
-    identifierPattern,
-    "Use only letters, digits, hyphens and underscores. Start with a letter, and end with a letter or digit.",
-  ],
-]);
 
 const mismatch = /^(Invalid value: .*?): \S+ in body should match '(.*)'$/s;
 
@@ -77,7 +59,9 @@ export function humanizeMessage(message: string, scalar?: Scalar): WrongType {
   if (type !== undefined) return type;
   const [, mismatchSubject, pattern = ""] = mismatch.exec(message) ?? [];
   const [, badNameSubject, rule] = badName.exec(message) ?? [];
-  const advice = patternAdvice.get(rule === undefined ? pattern : patterns[rule as "subdomain" | "label"]);
+  const advice = patternAdvice.get(
+    rule === undefined ? withoutAdvice(pattern) : patterns[rule as "subdomain" | "label"],
+  );
   const subject = mismatchSubject ?? badNameSubject;
   return subject === undefined || advice === undefined ? { message } : { message: lowerFirst(subject), advice };
 }

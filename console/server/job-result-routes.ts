@@ -32,10 +32,13 @@ export function addJobResultRoutes(app: FastifyInstance, callerOf: CallerOf): vo
       operationId: "listJobResults",
       summary: "Returns the results of the jobs of several WorkflowRuns",
       query: Closed({
-        run: Type.Array(Type.String({ pattern: "^[a-z0-9][a-z0-9.-]*$", maxLength: 253 }), {
-          description: "The name of a run in the cluster, or the UID of an archived run.",
-          maxItems: maxResultRuns,
-        }),
+        run: Type.Array(
+          Type.String({ pattern: "^[a-z0-9][a-z0-9.-]*$", maxLength: 253, "x-expected": "the name of a run" }),
+          {
+            description: "The name of a run in the cluster, or the UID of an archived run.",
+            maxItems: maxResultRuns,
+          },
+        ),
       }),
       responses: {
         200: { description: "One result for each run, in the order of the request.", schema: Type.Array(RunResults) },

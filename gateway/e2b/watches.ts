@@ -24,7 +24,7 @@ type WatchRequest = Infer<typeof WatchRequest>;
 /** The ID that an SDK receives contains everything that a replica needs to know about the watcher. */
 const Watcher = Type.Object({
   ...WatchRequest.properties,
-  id: Type.String({ pattern: "^[\\w-]+$" }),
+  id: Type.String({ pattern: "^[\\w-]+$", "x-expected": "letters, digits, hyphens and underscores" }),
   usesCommands: Type.Optional(Type.Boolean()),
 });
 const WatcherRequest = Type.Object({ watcherId: Type.String() });

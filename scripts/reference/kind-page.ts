@@ -1,7 +1,8 @@
 import { customResourceDefinition } from "#api/crd/crd.ts";
 import type { KindEntry } from "#api/crd/kinds.ts";
 import { type Structural, structural } from "#api/crd/structural.ts";
-import { type CelRule, patterns } from "#api/schema/kind.ts";
+import type { CelRule } from "#api/schema/kind.ts";
+import { patterns } from "#api/schema/patterns.ts";
 import { unsupportedEntries } from "#api/unsupported/index.ts";
 import { cell, code, table } from "../markdown.ts";
 

@@ -1,5 +1,6 @@
 /** The public surface as a flat list, and the rules for how it may change. */
 import { isDeepStrictEqual } from "node:util";
+import { withoutAdvice } from "#api/schema/patterns.ts";
 
 /** What an element accepts, as JSON Schema keywords. `position` is the index of a positional parameter. */
 export type Constraints = Readonly<Record<string, unknown>>;
@@ -30,6 +31,7 @@ export function schemaElements(path: string, schema: Schema, required = false): 
   // Admission rejects every value of such a field.
   if (String(schema.description).startsWith("Not supported")) return [];
   const own = Object.fromEntries(Object.entries(schema).filter(([keyword]) => compared.test(keyword)));
+  if (typeof own.pattern === "string") own.pattern = withoutAdvice(own.pattern);
   const open = schema.type === undefined && schema["x-kubernetes-preserve-unknown-fields"] === true;
   const children = [
     ...Object.entries({ ...schema.properties, ...schema.definitions }),

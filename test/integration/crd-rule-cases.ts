@@ -289,7 +289,7 @@ const workflowCases: Record<string, RuleCase> = {
   ),
   "an artifact outside": workflow(
     jobs({ steps: [step({ run: "true", artifacts: [{ from: "jobs.a.artifacts.x", path: "../x" }] })] }),
-    by(`${steps}[0].artifacts[0].path`, /should match/),
+    by(`${steps}[0].artifacts[0].path`, /Use a relative path/),
   ),
   "an Action with a step": { kind: "Action", spec: { steps: [step({ run: "true" })] } },
   "an Action without steps": { kind: "Action", spec: {}, rejected: by("spec.steps", /Required value/) },

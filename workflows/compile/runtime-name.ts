@@ -1,4 +1,4 @@
-import { patterns } from "#api/schema/kind.ts";
+import { patterns } from "#api/schema/patterns.ts";
 import { isObject } from "#util/json.ts";
 import type { Template } from "../expressions/compile.ts";
 import { type ContextValues, type EvaluationResult, evaluateTemplate } from "../expressions/evaluate.ts";

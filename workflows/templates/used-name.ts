@@ -1,4 +1,4 @@
-import { patterns } from "#api/schema/kind.ts";
+import { patterns } from "#api/schema/patterns.ts";
 import { invalid } from "#api/validation/rule.ts";
 import type { FieldError } from "../compile/field-error.ts";
 

@@ -133,7 +133,7 @@ spec:
                       id:
                         description: Identifier of the step, unique within its job.
                         type: string
-                        pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
+                        pattern: ^(?:Use only letters, digits, hyphens and underscores. Start with a letter, and end with a letter or digit.){0}[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                         maxLength: 63
                       name:
                         description: Name of the step. If `id` is not set, the identifier is this name without its spaces.
@@ -151,7 +151,7 @@ spec:
                       timeout:
                         description: Maximum duration of the step.
                         type: string
-                        pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                        pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                       continue-on-error:
                         description: If true, a failure of this step does not fail the job.
@@ -170,12 +170,12 @@ spec:
                           backoff:
                             description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           maxBackoff:
                             description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           reasons:
                             description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
@@ -224,7 +224,7 @@ spec:
                             from:
                               description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.
                               type: string
-                              pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
+                              pattern: ^(?:Use jobs.JOB.artifacts.NAME, jobs.JOB.artifacts, jobs.JOB.instances.*.artifacts.NAME or inputs.NAME.){0}jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
                               maxLength: 512
                             pattern:
                               description: Downloads only the artifacts whose names match this pattern, when `from` ends with `.artifacts`. `*` matches any string, and `?` matches one character.
@@ -234,7 +234,7 @@ spec:
                             path:
                               description: Destination path, relative to the job's directory, even if the step sets `working-directory`. If you download several artifacts, this is the destination directory.
                               type: string
-                              pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                              pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                               minLength: 1
                               maxLength: 4096
                       run:
@@ -304,7 +304,7 @@ spec:
                           duration:
                             description: Time after which the gate resumes automatically. A gate with `approvers` fails instead.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           message:
                             description: Message that explains what the gate is waiting for.

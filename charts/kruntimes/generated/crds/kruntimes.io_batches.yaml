@@ -81,7 +81,7 @@ spec:
               properties:
                 name:
                   type: string
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   maxLength: 63
             spec:
               description: Specification of the items, and of the program to run for each item.
@@ -183,7 +183,7 @@ spec:
                 runtime:
                   description: Name of the Runtime that executes the items.
                   type: string
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
                 source:
@@ -209,13 +209,13 @@ spec:
                     inlinePath:
                       description: File name under which the inline source of a function is saved.
                       type: string
-                      pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                      pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                       minLength: 1
                       maxLength: 4096
                     archive:
                       description: A small folder as a tar.gz archive in base64. The archive can contain only files and directories. Use `upload` for a larger folder.
                       type: string
-                      pattern: ^[A-Za-z0-9+/]+={0,2}$
+                      pattern: ^(?:Use Base64 without line breaks.){0}[A-Za-z0-9+/]+={0,2}$
                       minLength: 1
                       maxLength: 262144
                     upload:
@@ -228,7 +228,7 @@ spec:
                         digest:
                           description: SHA-256 digest of the content.
                           type: string
-                          pattern: ^sha256:[0-9a-f]{64}$
+                          pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                           maxLength: 71
                         sizeBytes:
                           description: Size of the content in bytes.
@@ -248,13 +248,13 @@ spec:
                     credentialsSecretName:
                       description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                 entrypoint:
                   description: Path of the script to run in the Git repository or folder. Defaults to `script`.
                   type: string
-                  pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                  pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                   minLength: 1
                   maxLength: 4096
                 args:
@@ -274,7 +274,7 @@ spec:
                 itemTimeout:
                   description: Maximum duration of one attempt of an item. If not set, there is no limit.
                   type: string
-                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 backoffLimitPerIndex:
                   description: Number of times to retry a failed item. Defaults to 0.
@@ -310,7 +310,7 @@ spec:
                         digest:
                           description: SHA-256 digest of the content.
                           type: string
-                          pattern: ^sha256:[0-9a-f]{64}$
+                          pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                           maxLength: 71
                         sizeBytes:
                           description: Size of the content in bytes.
@@ -364,13 +364,13 @@ spec:
                                 path:
                                   description: Path of the artifact, relative to the root of the store.
                                   type: string
-                                  pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                  pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                   minLength: 1
                                   maxLength: 4096
                                 volumeClaimName:
                                   description: Name of the PersistentVolumeClaim that holds the store.
                                   type: string
-                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                   minLength: 1
                                   maxLength: 253
                             s3:
@@ -398,7 +398,7 @@ spec:
                         digest:
                           description: SHA-256 digest of the stored artifact.
                           type: string
-                          pattern: ^sha256:[0-9a-f]{64}$
+                          pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                           maxLength: 71
                         contentType:
                           description: Media type of the artifact.
@@ -442,7 +442,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the content.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           sizeBytes:
                             description: Size of the content in bytes.
@@ -480,7 +480,7 @@ spec:
                       name:
                         description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                         type: string
-                        pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                        pattern: ^(?:Use only letters, digits and underscores, and do not start with a digit.){0}[A-Za-z_][A-Za-z0-9_]*$
                         minLength: 1
                         maxLength: 256
                       value:
@@ -504,13 +504,13 @@ spec:
                               name:
                                 description: Name of the Secret or ConfigMap.
                                 type: string
-                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                               key:
                                 description: Key to read. Its value must be text, not binary data.
                                 type: string
-                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 minLength: 1
                                 maxLength: 253
                               optional:
@@ -526,13 +526,13 @@ spec:
                               name:
                                 description: Name of the Secret or ConfigMap.
                                 type: string
-                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                               key:
                                 description: Key to read. Its value must be text, not binary data.
                                 type: string
-                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 minLength: 1
                                 maxLength: 253
                               optional:
@@ -596,13 +596,13 @@ spec:
                                   path:
                                     description: Path of the artifact, relative to the root of the store.
                                     type: string
-                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
                                     description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
@@ -630,7 +630,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the stored artifact.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           contentType:
                             description: Media type of the artifact.
@@ -655,7 +655,7 @@ spec:
                       path:
                         description: Destination path of the artifact, relative to the working directory.
                         type: string
-                        pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
+                        pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
                         minLength: 1
                         maxLength: 4096
                       initial:
@@ -685,7 +685,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
-                        pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                        pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                         maxLength: 100
                     extras:
                       description: Extras of the Python project to install. Defaults to none.
@@ -694,12 +694,12 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
-                        pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                        pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                         maxLength: 100
                     timeout:
                       description: Maximum duration of the installation. Defaults to 10m.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                     env:
                       description: Environment variables for the installer, such as `PIP_INDEX_URL`. The program does not receive them.
@@ -719,7 +719,7 @@ spec:
                           name:
                             description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                             type: string
-                            pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                            pattern: ^(?:Use only letters, digits and underscores, and do not start with a digit.){0}[A-Za-z_][A-Za-z0-9_]*$
                             minLength: 1
                             maxLength: 256
                           value:
@@ -743,13 +743,13 @@ spec:
                                   name:
                                     description: Name of the Secret or ConfigMap.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                                   key:
                                     description: Key to read. Its value must be text, not binary data.
                                     type: string
-                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                     minLength: 1
                                     maxLength: 253
                                   optional:
@@ -765,13 +765,13 @@ spec:
                                   name:
                                     description: Name of the Secret or ConfigMap.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                                   key:
                                     description: Key to read. Its value must be text, not binary data.
                                     type: string
-                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                     minLength: 1
                                     maxLength: 253
                                   optional:
@@ -852,7 +852,7 @@ spec:
                     name:
                       description: Name of the workspace, in the namespace of the Run.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     kind:
@@ -1056,7 +1056,7 @@ spec:
                                 digest:
                                   description: SHA-256 digest of the content.
                                   type: string
-                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                   maxLength: 71
                                 sizeBytes:
                                   description: Size of the content in bytes.
@@ -1110,13 +1110,13 @@ spec:
                                         path:
                                           description: Path of the artifact, relative to the root of the store.
                                           type: string
-                                          pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                          pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                           minLength: 1
                                           maxLength: 4096
                                         volumeClaimName:
                                           description: Name of the PersistentVolumeClaim that holds the store.
                                           type: string
-                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                           minLength: 1
                                           maxLength: 253
                                     s3:
@@ -1144,7 +1144,7 @@ spec:
                                 digest:
                                   description: SHA-256 digest of the stored artifact.
                                   type: string
-                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                   maxLength: 71
                                 contentType:
                                   description: Media type of the artifact.
@@ -1188,7 +1188,7 @@ spec:
                                   digest:
                                     description: SHA-256 digest of the content.
                                     type: string
-                                    pattern: ^sha256:[0-9a-f]{64}$
+                                    pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                     maxLength: 71
                                   sizeBytes:
                                     description: Size of the content in bytes.
@@ -1247,13 +1247,13 @@ spec:
                                   path:
                                     description: Path of the artifact, relative to the root of the store.
                                     type: string
-                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
                                     description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
@@ -1281,7 +1281,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the stored artifact.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           contentType:
                             description: Media type of the artifact.

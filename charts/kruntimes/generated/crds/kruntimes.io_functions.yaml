@@ -91,7 +91,7 @@ spec:
               properties:
                 name:
                   type: string
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   maxLength: 63
             spec:
               description: Specification of the code to serve and the number of replicas.
@@ -140,7 +140,7 @@ spec:
                     idleTimeout:
                       description: How long the Function must need fewer replicas before replicas are removed. Defaults to 1m.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                 template:
                   description: Template of the Runs that serve the calls. Every change to it rolls out a new revision.
@@ -219,7 +219,7 @@ spec:
                         runtime:
                           description: Name of the Runtime that executes the Run.
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           minLength: 1
                           maxLength: 63
                         source:
@@ -245,13 +245,13 @@ spec:
                             inlinePath:
                               description: File name under which the inline source of a function is saved.
                               type: string
-                              pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                              pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                               minLength: 1
                               maxLength: 4096
                             archive:
                               description: A small folder as a tar.gz archive in base64. The archive can contain only files and directories. Use `upload` for a larger folder.
                               type: string
-                              pattern: ^[A-Za-z0-9+/]+={0,2}$
+                              pattern: ^(?:Use Base64 without line breaks.){0}[A-Za-z0-9+/]+={0,2}$
                               minLength: 1
                               maxLength: 262144
                             upload:
@@ -264,7 +264,7 @@ spec:
                                 digest:
                                   description: SHA-256 digest of the content.
                                   type: string
-                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                   maxLength: 71
                                 sizeBytes:
                                   description: Size of the content in bytes.
@@ -284,7 +284,7 @@ spec:
                             credentialsSecretName:
                               description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
                               type: string
-                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
                               maxLength: 253
                         mode:
@@ -303,7 +303,7 @@ spec:
                                 entrypoint:
                                   description: Path of the script to run in the Git repository or folder. Defaults to `script`.
                                   type: string
-                                  pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                  pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                   minLength: 1
                                   maxLength: 4096
                                 shared:
@@ -338,19 +338,19 @@ spec:
                                           name:
                                             description: Name of the Secret.
                                             type: string
-                                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                             minLength: 1
                                             maxLength: 253
                                           key:
                                             description: Key in the Secret.
                                             type: string
-                                            pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                            pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                             minLength: 1
                                             maxLength: 253
                                     maskedSecret:
                                       description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
                                       type: string
-                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1
                                       maxLength: 253
                                 storeSource:
@@ -360,7 +360,7 @@ spec:
                                     directory:
                                       description: Directory to store. Defaults to the whole repository.
                                       type: string
-                                      pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                      pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                       minLength: 1
                                       maxLength: 4096
                                 compareInputs:
@@ -450,7 +450,7 @@ spec:
                                             digest:
                                               description: SHA-256 digest of the content.
                                               type: string
-                                              pattern: ^sha256:[0-9a-f]{64}$
+                                              pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                               maxLength: 71
                                             sizeBytes:
                                               description: Size of the content in bytes.
@@ -504,13 +504,13 @@ spec:
                                                     path:
                                                       description: Path of the artifact, relative to the root of the store.
                                                       type: string
-                                                      pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                                      pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                                       minLength: 1
                                                       maxLength: 4096
                                                     volumeClaimName:
                                                       description: Name of the PersistentVolumeClaim that holds the store.
                                                       type: string
-                                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                                       minLength: 1
                                                       maxLength: 253
                                                 s3:
@@ -538,7 +538,7 @@ spec:
                                             digest:
                                               description: SHA-256 digest of the stored artifact.
                                               type: string
-                                              pattern: ^sha256:[0-9a-f]{64}$
+                                              pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                               maxLength: 71
                                             contentType:
                                               description: Media type of the artifact.
@@ -582,7 +582,7 @@ spec:
                                               digest:
                                                 description: SHA-256 digest of the content.
                                                 type: string
-                                                pattern: ^sha256:[0-9a-f]{64}$
+                                                pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                                 maxLength: 71
                                               sizeBytes:
                                                 description: Size of the content in bytes.
@@ -597,7 +597,7 @@ spec:
                                     itemTimeout:
                                       description: Maximum duration of one attempt of an item. If not set, there is no limit.
                                       type: string
-                                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                       maxLength: 32
                                     backoffLimitPerIndex:
                                       description: Number of times to retry a failed item. Defaults to 0.
@@ -670,7 +670,7 @@ spec:
                                 installTimeout:
                                   description: Maximum duration of the installation of dependencies. Defaults to 10m.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 idleTimeoutSeconds:
                                   description: Number of seconds without a call after which the Run ends.
@@ -689,7 +689,7 @@ spec:
                                 callTimeout:
                                   description: Maximum duration of one call, including its time in the queue. Defaults to 30s.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 workerCalls:
                                   description: Number of calls after which a worker process is replaced.
@@ -726,12 +726,12 @@ spec:
                                 operationTimeout:
                                   description: Timeout for commands that do not specify a timeout. Defaults to 5m. It applies to terminals only if you set this field. Background commands have no default timeout.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 snapshot:
                                   description: Name of the SessionSnapshot whose files the session starts with. You need permission to get it.
                                   type: string
-                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                   minLength: 1
                                   maxLength: 253
                                 pauseOnDrain:
@@ -766,19 +766,19 @@ spec:
                                           name:
                                             description: Name of the Secret.
                                             type: string
-                                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                             minLength: 1
                                             maxLength: 253
                                           key:
                                             description: Key in the Secret.
                                             type: string
-                                            pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                            pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                             minLength: 1
                                             maxLength: 253
                                     maskedSecret:
                                       description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
                                       type: string
-                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1
                                       maxLength: 253
                                 workingDir:
@@ -789,7 +789,7 @@ spec:
                                 home:
                                   description: "A second path for the working directory, such as `/home/user`, for programs that expect a fixed path. File operations accept this path, and `$HOME` leads to the working directory. With `isolation: Pod` on Kubernetes, commands can use the path too. The path is a real directory if the Runtime sets `isolatedPods.mountHome`. Otherwise it is a symbolic link, which requires that `/home` is writable and does not contain the path."
                                   type: string
-                                  pattern: ^/home/[a-z_][a-z0-9_-]*$
+                                  pattern: ^(?:Use /home/ followed by a lowercase user name, such as /home/user.){0}/home/[a-z_][a-z0-9_-]*$
                                   maxLength: 38
                         workspace:
                           description: "Not allowed: a Function cannot use a workspace; remove the field, or create a Run."
@@ -800,7 +800,7 @@ spec:
                             name:
                               description: Name of the workspace, in the namespace of the Run.
                               type: string
-                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
                               maxLength: 253
                             kind:
@@ -873,13 +873,13 @@ spec:
                                           path:
                                             description: Path of the artifact, relative to the root of the store.
                                             type: string
-                                            pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                            pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                             minLength: 1
                                             maxLength: 4096
                                           volumeClaimName:
                                             description: Name of the PersistentVolumeClaim that holds the store.
                                             type: string
-                                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                             minLength: 1
                                             maxLength: 253
                                       s3:
@@ -907,7 +907,7 @@ spec:
                                   digest:
                                     description: SHA-256 digest of the stored artifact.
                                     type: string
-                                    pattern: ^sha256:[0-9a-f]{64}$
+                                    pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                     maxLength: 71
                                   contentType:
                                     description: Media type of the artifact.
@@ -932,7 +932,7 @@ spec:
                               path:
                                 description: Destination path of the artifact, relative to the working directory.
                                 type: string
-                                pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
+                                pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
                                 minLength: 1
                                 maxLength: 4096
                               initial:
@@ -962,7 +962,7 @@ spec:
                               x-kubernetes-list-type: atomic
                               items:
                                 type: string
-                                pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                                pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                                 maxLength: 100
                             extras:
                               description: Extras of the Python project to install. Defaults to none.
@@ -971,12 +971,12 @@ spec:
                               x-kubernetes-list-type: atomic
                               items:
                                 type: string
-                                pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                                pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                                 maxLength: 100
                             timeout:
                               description: Maximum duration of the installation. Defaults to 10m.
                               type: string
-                              pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                              pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                               maxLength: 32
                             env:
                               description: Environment variables for the installer, such as `PIP_INDEX_URL`. The program does not receive them.
@@ -996,7 +996,7 @@ spec:
                                   name:
                                     description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                                     type: string
-                                    pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                                    pattern: ^(?:Use only letters, digits and underscores, and do not start with a digit.){0}[A-Za-z_][A-Za-z0-9_]*$
                                     minLength: 1
                                     maxLength: 256
                                   value:
@@ -1020,13 +1020,13 @@ spec:
                                           name:
                                             description: Name of the Secret or ConfigMap.
                                             type: string
-                                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                             minLength: 1
                                             maxLength: 253
                                           key:
                                             description: Key to read. Its value must be text, not binary data.
                                             type: string
-                                            pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                            pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                             minLength: 1
                                             maxLength: 253
                                           optional:
@@ -1042,13 +1042,13 @@ spec:
                                           name:
                                             description: Name of the Secret or ConfigMap.
                                             type: string
-                                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                             minLength: 1
                                             maxLength: 253
                                           key:
                                             description: Key to read. Its value must be text, not binary data.
                                             type: string
-                                            pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                            pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                             minLength: 1
                                             maxLength: 253
                                           optional:
@@ -1379,7 +1379,7 @@ spec:
                             audience:
                               description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
                               type: string
-                              pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                              pattern: ^(?:Use only letters, digits and the characters _.:/@=+~%- without spaces.){0}[A-Za-z0-9_.:/@=+~%-]+$
                               minLength: 1
                               maxLength: 512
                         priority:
@@ -1405,7 +1405,7 @@ spec:
                               name:
                                 description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                                 type: string
-                                pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                                pattern: ^(?:Use only letters, digits and underscores, and do not start with a digit.){0}[A-Za-z_][A-Za-z0-9_]*$
                                 minLength: 1
                                 maxLength: 256
                               value:
@@ -1429,13 +1429,13 @@ spec:
                                       name:
                                         description: Name of the Secret or ConfigMap.
                                         type: string
-                                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                        pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                         minLength: 1
                                         maxLength: 253
                                       key:
                                         description: Key to read. Its value must be text, not binary data.
                                         type: string
-                                        pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                        pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                         minLength: 1
                                         maxLength: 253
                                       optional:
@@ -1451,13 +1451,13 @@ spec:
                                       name:
                                         description: Name of the Secret or ConfigMap.
                                         type: string
-                                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                        pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                         minLength: 1
                                         maxLength: 253
                                       key:
                                         description: Key to read. Its value must be text, not binary data.
                                         type: string
-                                        pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                        pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                         minLength: 1
                                         maxLength: 253
                                       optional:
@@ -1466,7 +1466,7 @@ spec:
                         timeout:
                           description: "Not allowed: replicas run until they are replaced; to limit each call, set mode.function.callTimeout."
                           type: string
-                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
                         termination:
                           description: "Not allowed: the controller terminates replicas; set spec.replicas to 0 to stop all of them."
@@ -1500,12 +1500,12 @@ spec:
                             backoff:
                               description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                               type: string
-                              pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                              pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                               maxLength: 32
                             maxBackoff:
                               description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                               type: string
-                              pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                              pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                               maxLength: 32
                             retryableReasons:
                               description: Failure reasons to retry. If empty, and `retryableExitCodes` is not set, all retryable failures are retried.
@@ -1619,7 +1619,7 @@ spec:
                       name:
                         description: Name of the ControllerRevision whose `data` is the template.
                         type: string
-                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         minLength: 1
                         maxLength: 253
                       creationTime:
@@ -1650,7 +1650,7 @@ spec:
                           run:
                             description: Name of the replica that failed last. It is kept, so that you can read its log.
                             type: string
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             minLength: 1
                             maxLength: 253
                           reason:

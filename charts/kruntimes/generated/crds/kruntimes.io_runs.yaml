@@ -187,7 +187,7 @@ spec:
                 runtime:
                   description: Name of the Runtime that executes the Run.
                   type: string
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
                 source:
@@ -213,13 +213,13 @@ spec:
                     inlinePath:
                       description: File name under which the inline source of a function is saved.
                       type: string
-                      pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                      pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                       minLength: 1
                       maxLength: 4096
                     archive:
                       description: A small folder as a tar.gz archive in base64. The archive can contain only files and directories. Use `upload` for a larger folder.
                       type: string
-                      pattern: ^[A-Za-z0-9+/]+={0,2}$
+                      pattern: ^(?:Use Base64 without line breaks.){0}[A-Za-z0-9+/]+={0,2}$
                       minLength: 1
                       maxLength: 262144
                     upload:
@@ -232,7 +232,7 @@ spec:
                         digest:
                           description: SHA-256 digest of the content.
                           type: string
-                          pattern: ^sha256:[0-9a-f]{64}$
+                          pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                           maxLength: 71
                         sizeBytes:
                           description: Size of the content in bytes.
@@ -252,7 +252,7 @@ spec:
                     credentialsSecretName:
                       description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                 mode:
@@ -271,7 +271,7 @@ spec:
                         entrypoint:
                           description: Path of the script to run in the Git repository or folder. Defaults to `script`.
                           type: string
-                          pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                          pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                           minLength: 1
                           maxLength: 4096
                         shared:
@@ -306,19 +306,19 @@ spec:
                                   name:
                                     description: Name of the Secret.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                                   key:
                                     description: Key in the Secret.
                                     type: string
-                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                     minLength: 1
                                     maxLength: 253
                             maskedSecret:
                               description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
                               type: string
-                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
                               maxLength: 253
                         storeSource:
@@ -328,7 +328,7 @@ spec:
                             directory:
                               description: Directory to store. Defaults to the whole repository.
                               type: string
-                              pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                              pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                               minLength: 1
                               maxLength: 4096
                         compareInputs:
@@ -418,7 +418,7 @@ spec:
                                     digest:
                                       description: SHA-256 digest of the content.
                                       type: string
-                                      pattern: ^sha256:[0-9a-f]{64}$
+                                      pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                       maxLength: 71
                                     sizeBytes:
                                       description: Size of the content in bytes.
@@ -472,13 +472,13 @@ spec:
                                             path:
                                               description: Path of the artifact, relative to the root of the store.
                                               type: string
-                                              pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                              pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                               minLength: 1
                                               maxLength: 4096
                                             volumeClaimName:
                                               description: Name of the PersistentVolumeClaim that holds the store.
                                               type: string
-                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                               minLength: 1
                                               maxLength: 253
                                         s3:
@@ -506,7 +506,7 @@ spec:
                                     digest:
                                       description: SHA-256 digest of the stored artifact.
                                       type: string
-                                      pattern: ^sha256:[0-9a-f]{64}$
+                                      pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                       maxLength: 71
                                     contentType:
                                       description: Media type of the artifact.
@@ -550,7 +550,7 @@ spec:
                                       digest:
                                         description: SHA-256 digest of the content.
                                         type: string
-                                        pattern: ^sha256:[0-9a-f]{64}$
+                                        pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                         maxLength: 71
                                       sizeBytes:
                                         description: Size of the content in bytes.
@@ -565,7 +565,7 @@ spec:
                             itemTimeout:
                               description: Maximum duration of one attempt of an item. If not set, there is no limit.
                               type: string
-                              pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                              pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                               maxLength: 32
                             backoffLimitPerIndex:
                               description: Number of times to retry a failed item. Defaults to 0.
@@ -638,7 +638,7 @@ spec:
                         installTimeout:
                           description: Maximum duration of the installation of dependencies. Defaults to 10m.
                           type: string
-                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
                         idleTimeoutSeconds:
                           description: Number of seconds without a call after which the Run ends.
@@ -657,7 +657,7 @@ spec:
                         callTimeout:
                           description: Maximum duration of one call, including its time in the queue. Defaults to 30s.
                           type: string
-                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
                         workerCalls:
                           description: Number of calls after which a worker process is replaced.
@@ -694,12 +694,12 @@ spec:
                         operationTimeout:
                           description: Timeout for commands that do not specify a timeout. Defaults to 5m. It applies to terminals only if you set this field. Background commands have no default timeout.
                           type: string
-                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
                         snapshot:
                           description: Name of the SessionSnapshot whose files the session starts with. You need permission to get it.
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
                         pauseOnDrain:
@@ -734,19 +734,19 @@ spec:
                                   name:
                                     description: Name of the Secret.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                                   key:
                                     description: Key in the Secret.
                                     type: string
-                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                     minLength: 1
                                     maxLength: 253
                             maskedSecret:
                               description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
                               type: string
-                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
                               maxLength: 253
                         workingDir:
@@ -757,7 +757,7 @@ spec:
                         home:
                           description: "A second path for the working directory, such as `/home/user`, for programs that expect a fixed path. File operations accept this path, and `$HOME` leads to the working directory. With `isolation: Pod` on Kubernetes, commands can use the path too. The path is a real directory if the Runtime sets `isolatedPods.mountHome`. Otherwise it is a symbolic link, which requires that `/home` is writable and does not contain the path."
                           type: string
-                          pattern: ^/home/[a-z_][a-z0-9_-]*$
+                          pattern: ^(?:Use /home/ followed by a lowercase user name, such as /home/user.){0}/home/[a-z_][a-z0-9_-]*$
                           maxLength: 38
                 workspace:
                   description: Workspace in which the Run executes. A workspace does not isolate its users, so they must trust each other.
@@ -768,7 +768,7 @@ spec:
                     name:
                       description: Name of the workspace, in the namespace of the Run.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     kind:
@@ -841,13 +841,13 @@ spec:
                                   path:
                                     description: Path of the artifact, relative to the root of the store.
                                     type: string
-                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
                                     description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
@@ -875,7 +875,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the stored artifact.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           contentType:
                             description: Media type of the artifact.
@@ -900,7 +900,7 @@ spec:
                       path:
                         description: Destination path of the artifact, relative to the working directory.
                         type: string
-                        pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
+                        pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$|^\.$
                         minLength: 1
                         maxLength: 4096
                       initial:
@@ -930,7 +930,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
-                        pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                        pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                         maxLength: 100
                     extras:
                       description: Extras of the Python project to install. Defaults to none.
@@ -939,12 +939,12 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
-                        pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                        pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and start and end with a letter or digit.){0}[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                         maxLength: 100
                     timeout:
                       description: Maximum duration of the installation. Defaults to 10m.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                     env:
                       description: Environment variables for the installer, such as `PIP_INDEX_URL`. The program does not receive them.
@@ -964,7 +964,7 @@ spec:
                           name:
                             description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                             type: string
-                            pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                            pattern: ^(?:Use only letters, digits and underscores, and do not start with a digit.){0}[A-Za-z_][A-Za-z0-9_]*$
                             minLength: 1
                             maxLength: 256
                           value:
@@ -988,13 +988,13 @@ spec:
                                   name:
                                     description: Name of the Secret or ConfigMap.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                                   key:
                                     description: Key to read. Its value must be text, not binary data.
                                     type: string
-                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                     minLength: 1
                                     maxLength: 253
                                   optional:
@@ -1010,13 +1010,13 @@ spec:
                                   name:
                                     description: Name of the Secret or ConfigMap.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                                   key:
                                     description: Key to read. Its value must be text, not binary data.
                                     type: string
-                                    pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                     minLength: 1
                                     maxLength: 253
                                   optional:
@@ -1347,7 +1347,7 @@ spec:
                     audience:
                       description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
                       type: string
-                      pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                      pattern: ^(?:Use only letters, digits and the characters _.:/@=+~%- without spaces.){0}[A-Za-z0-9_.:/@=+~%-]+$
                       minLength: 1
                       maxLength: 512
                 priority:
@@ -1373,7 +1373,7 @@ spec:
                       name:
                         description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                         type: string
-                        pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                        pattern: ^(?:Use only letters, digits and underscores, and do not start with a digit.){0}[A-Za-z_][A-Za-z0-9_]*$
                         minLength: 1
                         maxLength: 256
                       value:
@@ -1397,13 +1397,13 @@ spec:
                               name:
                                 description: Name of the Secret or ConfigMap.
                                 type: string
-                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                               key:
                                 description: Key to read. Its value must be text, not binary data.
                                 type: string
-                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 minLength: 1
                                 maxLength: 253
                               optional:
@@ -1419,13 +1419,13 @@ spec:
                               name:
                                 description: Name of the Secret or ConfigMap.
                                 type: string
-                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                               key:
                                 description: Key to read. Its value must be text, not binary data.
                                 type: string
-                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 minLength: 1
                                 maxLength: 253
                               optional:
@@ -1434,7 +1434,7 @@ spec:
                 timeout:
                   description: Maximum duration of each attempt, measured from the start of the attempt. Only the timeout of a session can be changed.
                   type: string
-                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 termination:
                   description: Requests termination of the Run. The request cannot be withdrawn.
@@ -1468,12 +1468,12 @@ spec:
                     backoff:
                       description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                     maxBackoff:
                       description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                       type: string
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                     retryableReasons:
                       description: Failure reasons to retry. If empty, and `retryableExitCodes` is not set, all retryable failures are retried.
@@ -1687,13 +1687,13 @@ spec:
                               path:
                                 description: Path of the artifact, relative to the root of the store.
                                 type: string
-                                pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                 minLength: 1
                                 maxLength: 4096
                               volumeClaimName:
                                 description: Name of the PersistentVolumeClaim that holds the store.
                                 type: string
-                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                           s3:
@@ -1721,7 +1721,7 @@ spec:
                       digest:
                         description: SHA-256 digest of the stored artifact.
                         type: string
-                        pattern: ^sha256:[0-9a-f]{64}$
+                        pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                         maxLength: 71
                       contentType:
                         description: Media type of the artifact.
@@ -1837,7 +1837,7 @@ spec:
                                 digest:
                                   description: SHA-256 digest of the content.
                                   type: string
-                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                   maxLength: 71
                                 sizeBytes:
                                   description: Size of the content in bytes.
@@ -1891,13 +1891,13 @@ spec:
                                         path:
                                           description: Path of the artifact, relative to the root of the store.
                                           type: string
-                                          pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                          pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                           minLength: 1
                                           maxLength: 4096
                                         volumeClaimName:
                                           description: Name of the PersistentVolumeClaim that holds the store.
                                           type: string
-                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                           minLength: 1
                                           maxLength: 253
                                     s3:
@@ -1925,7 +1925,7 @@ spec:
                                 digest:
                                   description: SHA-256 digest of the stored artifact.
                                   type: string
-                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                   maxLength: 71
                                 contentType:
                                   description: Media type of the artifact.
@@ -1969,7 +1969,7 @@ spec:
                                   digest:
                                     description: SHA-256 digest of the content.
                                     type: string
-                                    pattern: ^sha256:[0-9a-f]{64}$
+                                    pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                                     maxLength: 71
                                   sizeBytes:
                                     description: Size of the content in bytes.
@@ -2028,13 +2028,13 @@ spec:
                                   path:
                                     description: Path of the artifact, relative to the root of the store.
                                     type: string
-                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
                                     description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
@@ -2062,7 +2062,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the stored artifact.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           contentType:
                             description: Media type of the artifact.
@@ -2152,13 +2152,13 @@ spec:
                             path:
                               description: Path of the artifact, relative to the root of the store.
                               type: string
-                              pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                              pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                               minLength: 1
                               maxLength: 4096
                             volumeClaimName:
                               description: Name of the PersistentVolumeClaim that holds the store.
                               type: string
-                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
                               maxLength: 253
                         s3:
@@ -2186,7 +2186,7 @@ spec:
                     digest:
                       description: SHA-256 digest of the stored artifact.
                       type: string
-                      pattern: ^sha256:[0-9a-f]{64}$
+                      pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                       maxLength: 71
                     contentType:
                       description: Media type of the artifact.

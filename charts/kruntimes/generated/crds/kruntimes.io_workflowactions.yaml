@@ -125,7 +125,7 @@ spec:
                     name:
                       description: Name of a WorkflowRun in the same namespace.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     uid:
@@ -135,7 +135,7 @@ spec:
                 action:
                   description: "What to do: `Suspend`, `Resume`, `Stop`, `Terminate`, `Retry` or `Skip`. The controller rejects other values."
                   type: string
-                  pattern: ^[A-Za-z]{1,63}$
+                  pattern: ^(?:Use one word of letters, such as Resume.){0}[A-Za-z]{1,63}$
                   maxLength: 63
                   x-kubernetes-validations:
                     - rule: "!(self in ['suspend', 'resume', 'stop', 'terminate', 'retry', 'skip'])"
@@ -165,7 +165,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
-                        pattern: ^name=[^,]+,startTime=[^,]+$
+                        pattern: ^(?:Use the form name=NAME,startTime=TIME.){0}name=[^,]+,startTime=[^,]+$
                         maxLength: 256
                     message:
                       description: Comment on the approval. The WorkflowRun keeps it in `status.actionHistory`.
@@ -314,7 +314,7 @@ spec:
                     name:
                       description: Name of the WorkflowRun.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     uid:

@@ -137,7 +137,7 @@ spec:
                     name:
                       description: Name of a Workflow in the same namespace, or in `trial.workflows`.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                 inputs:
@@ -187,7 +187,7 @@ spec:
                       timeout:
                         description: Maximum duration of the job. Waiting behind other work before the first step does not count.
                         type: string
-                        pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                        pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                       continue-on-error:
                         description: If true, a failure of this job does not fail the WorkflowRun.
@@ -254,7 +254,7 @@ spec:
                           audience:
                             description: One of the Runtime's `identity.audiences`. If not set, the token is for the Kubernetes API, and `KUBECONFIG` is set.
                             type: string
-                            pattern: ^[A-Za-z0-9_.:/@=+~%-]+$
+                            pattern: ^(?:Use only letters, digits and the characters _.:/@=+~%- without spaces.){0}[A-Za-z0-9_.:/@=+~%-]+$
                             minLength: 1
                             maxLength: 512
                       isolation:
@@ -277,12 +277,12 @@ spec:
                           backoff:
                             description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           maxBackoff:
                             description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           reasons:
                             description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
@@ -329,7 +329,7 @@ spec:
                             id:
                               description: Identifier of the step, unique within its job.
                               type: string
-                              pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
+                              pattern: ^(?:Use only letters, digits, hyphens and underscores. Start with a letter, and end with a letter or digit.){0}[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                               maxLength: 63
                             name:
                               description: Name of the step. If `id` is not set, the identifier is this name without its spaces.
@@ -347,7 +347,7 @@ spec:
                             timeout:
                               description: Maximum duration of the step.
                               type: string
-                              pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                              pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                               maxLength: 32
                             continue-on-error:
                               description: If true, a failure of this step does not fail the job.
@@ -366,12 +366,12 @@ spec:
                                 backoff:
                                   description: Delay before the second attempt. The delay doubles for each further attempt, up to `maxBackoff`. Defaults to 1s.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 maxBackoff:
                                   description: Longest delay between two attempts, at most 24h. Defaults to 1m.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 reasons:
                                   description: Failure reasons to retry. `PodLost` is valid only on a job. Without `reasons` and `exitCodes`, all retryable failures are retried.
@@ -420,7 +420,7 @@ spec:
                                   from:
                                     description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job, or `inputs.NAME` for an artifact input. Use `jobs.JOB.instances.*.artifacts.NAME` to download from every instance of a matrix, into numbered directories.
                                     type: string
-                                    pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
+                                    pattern: ^(?:Use jobs.JOB.artifacts.NAME, jobs.JOB.artifacts, jobs.JOB.instances.*.artifacts.NAME or inputs.NAME.){0}jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$|^inputs\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.instances\.\*\.artifacts(\..+)?$
                                     maxLength: 512
                                   pattern:
                                     description: Downloads only the artifacts whose names match this pattern, when `from` ends with `.artifacts`. `*` matches any string, and `?` matches one character.
@@ -430,7 +430,7 @@ spec:
                                   path:
                                     description: Destination path, relative to the job's directory, even if the step sets `working-directory`. If you download several artifacts, this is the destination directory.
                                     type: string
-                                    pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                             run:
@@ -500,7 +500,7 @@ spec:
                                 duration:
                                   description: Time after which the gate resumes automatically. A gate with `approvers` fails instead.
                                   type: string
-                                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 message:
                                   description: Message that explains what the gate is waiting for.
@@ -584,7 +584,7 @@ spec:
                           itemTimeout:
                             description: Maximum duration of one attempt of an item. If not set, there is no limit.
                             type: string
-                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           backoffLimitPerIndex:
                             description: Number of times to retry a failed item. Defaults to 0.
@@ -680,7 +680,7 @@ spec:
                     name:
                       description: Name of a finished run of the same Workflow, in the cluster or in the archive.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     uid:
@@ -786,7 +786,7 @@ spec:
                             runtime:
                               description: Name of the machine's Runtime.
                               type: string
-                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               minLength: 1
                               maxLength: 63
                             os:
@@ -854,7 +854,7 @@ spec:
                 timeout:
                   description: Maximum duration of the whole run. Defaults to the Workflow's `timeout`.
                   type: string
-                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                  pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 ttlSecondsAfterFinished:
                   description: Number of seconds after the WorkflowRun finishes before it is deleted. Defaults to the Workflow's value. Without either value, only the installation's retention deletes the WorkflowRun.
@@ -968,19 +968,19 @@ spec:
                           credentialsSecretName:
                             description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
                             type: string
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             minLength: 1
                             maxLength: 253
                           directory:
                             description: Directory in the repository whose contents the jobs get. Defaults to the whole repository.
                             type: string
-                            pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                            pattern: ^(?:Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.){0}(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                             minLength: 1
                             maxLength: 4096
                           runs-on:
                             description: Name of the Runtime that fetches the repository. It must have the same artifact store as the Runtimes of the jobs.
                             type: string
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             minLength: 1
                             maxLength: 253
                       commit:
@@ -1034,13 +1034,13 @@ spec:
                                   path:
                                     description: Path of the artifact, relative to the root of the store.
                                     type: string
-                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
                                     description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
@@ -1068,7 +1068,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the stored artifact.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           contentType:
                             description: Media type of the artifact.
@@ -1197,7 +1197,7 @@ spec:
                       name:
                         description: Name of the WorkflowAction.
                         type: string
-                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         minLength: 1
                         maxLength: 253
                       action:
@@ -1314,7 +1314,7 @@ spec:
                     name:
                       description: Name of the reused run.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     uid:
@@ -1329,7 +1329,7 @@ spec:
                     comparedOn:
                       description: Runtime that compares the sources of the two runs, if they can differ.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     changedFiles:
@@ -1427,7 +1427,7 @@ spec:
                       workflow:
                         description: Name of the Workflow that declares the source.
                         type: string
-                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         minLength: 1
                         maxLength: 253
                       artifact:
@@ -1477,13 +1477,13 @@ spec:
                                   path:
                                     description: Path of the artifact, relative to the root of the store.
                                     type: string
-                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
                                     description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
@@ -1511,7 +1511,7 @@ spec:
                           digest:
                             description: SHA-256 digest of the stored artifact.
                             type: string
-                            pattern: ^sha256:[0-9a-f]{64}$
+                            pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                             maxLength: 71
                           contentType:
                             description: Media type of the artifact.
@@ -1542,7 +1542,7 @@ spec:
                     name:
                       description: Name of the ControllerRevision.
                       type: string
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                 ttlSecondsAfterFinished:
@@ -1647,13 +1647,13 @@ spec:
                               path:
                                 description: Path of the artifact, relative to the root of the store.
                                 type: string
-                                pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                 minLength: 1
                                 maxLength: 4096
                               volumeClaimName:
                                 description: Name of the PersistentVolumeClaim that holds the store.
                                 type: string
-                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                           s3:
@@ -1681,7 +1681,7 @@ spec:
                       digest:
                         description: SHA-256 digest of the stored artifact.
                         type: string
-                        pattern: ^sha256:[0-9a-f]{64}$
+                        pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                         maxLength: 71
                       contentType:
                         description: Media type of the artifact.
@@ -1854,7 +1854,7 @@ spec:
                       savedFiles:
                         description: Identifies the job's files in the artifact store while the job has no Pod.
                         type: string
-                        pattern: ^[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
+                        pattern: ^(?:Use the form NAME@sha256:DIGEST, as in the status of a saved workspace.){0}[-.A-Za-z0-9]{1,128}@sha256:[0-9a-f]{64}$
                         maxLength: 200
                       moves:
                         description: The most recent moves of the job's files to another Pod.
@@ -1929,7 +1929,7 @@ spec:
                           name:
                             description: Name of the WorkflowRun.
                             type: string
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             minLength: 1
                             maxLength: 253
                           uid:
@@ -2078,13 +2078,13 @@ spec:
                                     path:
                                       description: Path of the artifact, relative to the root of the store.
                                       type: string
-                                      pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                      pattern: ^(?:Use a relative path with no empty, "." or ".." segments.){0}([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                       minLength: 1
                                       maxLength: 4096
                                     volumeClaimName:
                                       description: Name of the PersistentVolumeClaim that holds the store.
                                       type: string
-                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1
                                       maxLength: 253
                                 s3:
@@ -2112,7 +2112,7 @@ spec:
                             digest:
                               description: SHA-256 digest of the stored artifact.
                               type: string
-                              pattern: ^sha256:[0-9a-f]{64}$
+                              pattern: "^(?:Use sha256: followed by 64 lowercase hexadecimal digits.){0}sha256:[0-9a-f]{64}$"
                               maxLength: 71
                             contentType:
                               description: Media type of the artifact.
