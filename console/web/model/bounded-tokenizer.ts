@@ -6,6 +6,7 @@ const searchBudget = 1_000_000;
 const shortSearch = { span: 100, link: 1000 } as const;
 /** An email address has at most 254 characters. */
 const emailSearch = 256;
+const maxLinkParentheses = 16;
 
 interface Token {
   readonly raw: string;
@@ -31,7 +32,9 @@ export class BoundedTokenizer extends Tokenizer {
   }
 
   override link(source: string): Tokens.Link | Tokens.Image | undefined {
-    return /^!?\[/.test(source) ? this.#search(source, shortSearch.link, (part) => super.link(part)) : undefined;
+    if (!/^!?\[/.test(source)) return undefined;
+    // marked reads the rest again from each opening parenthesis, which can start a title.
+    return this.#search(source, shortSearch.link, (part) => super.link(part.split("(", maxLinkParentheses).join("(")));
   }
 
   override url(source: string): Tokens.Link | undefined {
