@@ -13,7 +13,7 @@ const maxLinks = 40;
 /** Each segment costs a call, and a program could chain links that have thousands of segments. */
 const maxSegments = 500;
 
-export interface LinkTarget {
+interface LinkTarget {
   /** Path below the directory. It is empty for the directory itself. */
   readonly path: string;
   readonly info: FileInfo;
