@@ -113,6 +113,8 @@ export const annotations = {
   handoffSeconds: "kruntimes.io/handoff-seconds",
   /** On a Runtime Pod, its logical capacity as JSON, e.g. `{"runs":2}`. */
   capacity: "kruntimes.io/capacity",
+  /** On a shared Pod that is larger than its Runtime's template, the requests of its Runs as JSON. */
+  size: "kruntimes.io/size",
   /** On a Runtime Pod, a number that increases whenever the agent supports new fields of a Run. */
   agentVersion: "kruntimes.io/agent-version",
   /** On a Runtime Pod: the `terminationGracePeriod` with which the Pod was created. */

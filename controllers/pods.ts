@@ -17,6 +17,8 @@ export const isReady = (pod: Pod): boolean => conditionOf(pod.status?.conditions
 /** Whether the Pod is in a terminal phase. Such a Pod has no processes and counts as deleted. */
 export const hasEnded = (pod: Pod): boolean => pod.status?.phase === "Failed" || pod.status?.phase === "Succeeded";
 
+export const hasNode = (pod: Pod): boolean => pod.spec.nodeName !== undefined;
+
 /** Whether the Pod is being deleted. It may still be executing Runs until its grace period ends. */
 export const isDeleting = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
 

@@ -214,6 +214,8 @@ const Template = Type.Object(
   },
 );
 
+const ResourceList = (description: string) => Type.Optional(MapOf(Quantity(), { description, maxProperties: 8 }));
+
 const Autoscaling = Type.Object(
   {
     minReplicas: Type.Optional(
@@ -223,7 +225,10 @@ const Autoscaling = Type.Object(
         maximum: 1000,
       }),
     ),
-    maxReplicas: Type.Integer({ description: "Maximum number of Pods.", minimum: 1, maximum: 1000 }),
+    maxReplicas: Type.Integer({ description: "Maximum number of Pods of all sizes.", minimum: 1, maximum: 1000 }),
+    maxResources: ResourceList(
+      "Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that a Run or a job can request. A Pod then offers only what it requests from Kubernetes, a larger Run gets a larger Pod, and the pool yields idle Pods to work that is waiting for the cluster. Adding or removing a resource replaces the Pods.",
+    ),
     spareSlots: Type.Optional(
       Type.Integer({
         description: "Number of free Run slots to keep ready for new Runs. Defaults to 0.",
@@ -278,8 +283,6 @@ const DisruptionBudget = Type.Object(
   },
   { description: "Settings of the PodDisruptionBudget `runtime-NAME`, which blocks the eviction of busy Pods." },
 );
-
-const ResourceList = (description: string) => Type.Optional(MapOf(Quantity(), { description, maxProperties: 8 }));
 
 const Agent = Type.Object(
   {
@@ -423,7 +426,7 @@ export const RuntimeSpec = Type.Object(
           resources: Type.Optional(
             MapOf(Quantity(), {
               description:
-                "Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. `runs` defaults to 2, and `memory` to the memory limit of the `runtime` container.",
+                "Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. `runs` defaults to 2, and `memory` to the memory limit of the `runtime` container. A resource in `autoscaling.maxResources` defaults to the request of that container.",
               maxProperties: 16,
             }),
           ),
@@ -540,6 +543,21 @@ const SavedWork = Type.Object(
   { description: "The jobs and workspaces whose saved files a change of `artifactStore` would leave behind." },
 );
 
+export const maxShortages = 16;
+
+const Shortage = Type.Object(
+  {
+    requests: ResourceList("Requests by which the Pods exceed the template. Absent for Pods of the template's size."),
+    reason: Enum(["Unschedulable", "InsufficientCapacity", "NoReadyPods"], {
+      description:
+        "`Unschedulable` if the cluster or a quota is full, `InsufficientCapacity` if the pool has `autoscaling.maxReplicas` Pods, and `NoReadyPods` if waiting will not help.",
+    }),
+    message: Type.String({ description: "The explanation, usually from Kubernetes.", maxLength: 1024 }),
+  },
+  { description: "A size of which the pool cannot get the Pods that it needs." },
+);
+export type ShortageStatus = Static<typeof Shortage>;
+
 export const RuntimeStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
@@ -567,6 +585,12 @@ export const RuntimeStatus = Type.Object(
       Type.Integer({
         description:
           "Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a bound workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.",
+      }),
+    ),
+    shortages: Type.Optional(
+      AtomicList(Shortage, {
+        description: "With `autoscaling.maxResources`, why Pods are missing. Waiting Runs report the same reasons.",
+        maxItems: maxShortages,
       }),
     ),
     savedWork: Type.Optional(SavedWork),

@@ -2,6 +2,7 @@ import { parseDuration } from "#util/duration.ts";
 import type { RunSpec } from "../kinds/run.ts";
 import type { Runtime, RuntimeSpec } from "../kinds/runtime.ts";
 import { type Amounts, amountOf, amountsOf, formatAmount, type Quantities } from "../kubernetes/quantity.ts";
+import { ceilingOf, largestOf, reservedBy, type Sizing, settingOf } from "./sizes.ts";
 
 /** Accessors for a Runtime's spec, with defaults applied. */
 
@@ -11,25 +12,40 @@ export const defaultRuns = 2;
 /** The default drain timeout: five minutes. */
 export const defaultDrainMs = 300_000;
 
+type CapacitySpec = Partial<Pick<RuntimeSpec, "autoscaling" | "capacity" | "template">>;
+
 /**
- * Returns the logical capacity of each Pod. By default, it has `runs: 2`, and the memory limit of the runtime container
- * as `memory`. Returns `undefined` if an amount is invalid, which admission rejects.
+ * Returns the logical capacity of a shared Pod of the template. By default, it has `runs: 2`, and the memory limit of
+ * the runtime container as `memory`. Of the resources in `autoscaling.maxResources`, it offers what it requests.
+ * Returns `undefined` if an amount is invalid, which admission rejects.
  */
-export function capacityOf(spec: Partial<Pick<RuntimeSpec, "capacity" | "template">>): Amounts | undefined {
+export function capacityOf(spec: CapacitySpec): Amounts | undefined {
   const container = spec.template?.spec.containers[0] as { resources?: { limits?: Quantities } } | undefined;
   const memory = amountOf("memory", container?.resources?.limits?.memory ?? 0);
-  return amountsOf({ runs: defaultRuns, ...(memory ? { memory } : {}), ...spec.capacity?.resources });
+  return amountsOf({
+    runs: defaultRuns,
+    ...(memory ? { memory } : {}),
+    ...reservedBy(spec),
+    ...spec.capacity?.resources,
+  });
 }
 
-/** Returns why even an empty Pod of the Runtime is too small for the requests, or `undefined` if they fit. */
+/** An isolated Pod has no neighbours, so the sizes of shared Pods do not apply to it. */
+export const isolatedCapacityOf = ({ autoscaling: _, ...spec }: CapacitySpec): Amounts | undefined => capacityOf(spec);
+
+export const sizingOf = (spec: CapacitySpec): Sizing => ({
+  capacity: capacityOf(spec) ?? {},
+  ceiling: ceilingOf(spec),
+});
+
+/** Returns why even the largest shared Pod of the Runtime is too small for the requests, or `undefined` if they fit. */
 export function whyNeverFits(work: Pick<RunSpec, "resources">, runtime: Runtime | undefined): string | undefined {
   if (runtime === undefined || work.resources?.requests === undefined) return undefined;
-  const capacity = new Map(Object.entries(capacityOf(runtime.spec) ?? {}));
+  const capacity = new Map(Object.entries(largestOf(sizingOf(runtime.spec))));
   for (const [name, amount] of Object.entries(amountsOf(work.resources.requests) ?? {})) {
     const available = capacity.get(name) ?? 0;
     if (amount <= available) continue;
-    const isDerived = name === "memory" && runtime.spec.capacity?.resources?.memory === undefined;
-    const setting = isDerived ? "the memory limit of its runtime container" : `its spec.capacity.resources.${name}`;
+    const setting = settingOf(name, runtime.spec);
     const detail =
       available === 0
         ? `no ${name}; remove the request, or set ${setting}`

@@ -2,7 +2,7 @@ import type { Limits } from "../kinds/limits.ts";
 import { type FieldError, fieldPath } from "../kubernetes/field-error.ts";
 import { amountOf, type Quantities, wholeNumber } from "../kubernetes/quantity.ts";
 import { qualifiedName } from "../names.ts";
-import { isContainerResource } from "../workspaces/pod.ts";
+import { isContainerResource } from "../runtimes/sizes.ts";
 import { invalid } from "./rule.ts";
 
 /** Checks the names and amounts in a map of resources. */

@@ -13,6 +13,7 @@ export const runtimeCapacity: Rule<Runtime> = ({ spec }) => [
   ...checkAmounts(["spec", "capacity", "resources"], spec.capacity?.resources),
   ...checkLimits("spec.defaultLimits", spec.defaultLimits),
   ...checkAmounts(["spec", "isolatedPods", "maxResources"], spec.isolatedPods?.maxResources, checkContainerAmount),
+  ...checkAmounts(["spec", "autoscaling", "maxResources"], spec.autoscaling?.maxResources, checkContainerAmount),
 ];
 
 /** A default that does not fit would keep every job waiting. */

@@ -4,7 +4,8 @@ import type { PersistentWorkspace, WorkspacePod } from "../kinds/persistent-work
 import type { Runtime } from "../kinds/runtime.ts";
 import { amountOf, formatAmount } from "../kubernetes/quantity.ts";
 import { servicePrefix } from "../runtimes/pod-layout.ts";
-import { capacityOf } from "../runtimes/spec.ts";
+import { isContainerResource } from "../runtimes/sizes.ts";
+import { isolatedCapacityOf } from "../runtimes/spec.ts";
 
 export const isDedicated = ({ spec }: Pick<PersistentWorkspace, "spec">): boolean => spec.mode === "DedicatedPod";
 
@@ -57,7 +58,7 @@ export function whyPodIsRejected(
       return `the template of ${runtime} already has a container named ${servicePrefix}${name}; rename the service`;
   }
   const maximums = new Map(Object.entries(spec.isolatedPods?.maxResources ?? {}));
-  const capacity = new Map(Object.entries(capacityOf(spec) ?? {}));
+  const capacity = new Map(Object.entries(isolatedCapacityOf(spec) ?? {}));
   for (const [name, quantity] of Object.entries(requests)) {
     const allowed = amountOf(name, maximums.get(name) ?? capacity.get(name) ?? 0) ?? 0;
     if ((amountOf(name, quantity) ?? Number.POSITIVE_INFINITY) <= allowed) continue;
@@ -67,9 +68,6 @@ export function whyPodIsRejected(
   }
   return undefined;
 }
-
-/** Whether a job can size its container by this resource. The name of a device always has a domain. */
-export const isContainerResource = (name: string): boolean => name === "cpu" || name === "memory" || name.includes("/");
 
 /** Returns how the Pod differs from the Runtime's template, or undefined if a warm Pod will do. */
 export function customPodOf(

@@ -42,3 +42,20 @@ test.each([
     parallelismOf({ runtime: "bash", completions: 20_000, ...spec }, runtime, ledger, (ms) => elapsedMs >= ms),
   ).toBe(expected);
 });
+
+test.each([
+  [0, 0, 4],
+  [2, 1000, 8],
+  [2, 3000, 40],
+  [60, 3000, 256],
+])(
+  "with %i ready Pods of a pool that has sizes, a Batch uses after %i ms %i slots",
+  (readyReplicas, elapsedMs, slots) => {
+    const base = makeRuntime();
+    const autoscaling = { maxReplicas: 64, maxResources: { cpu: 8 } };
+    const spec = { ...base.spec, capacity: { resources: { runs: 4 } }, autoscaling };
+    const runtime = { ...base, spec, status: { readyReplicas } };
+    const batch = { runtime: "bash", completions: 20_000 };
+    expect(parallelismOf(batch, runtime, readLedger(undefined, 20_000), (ms) => elapsedMs >= ms)).toBe(slots);
+  },
+);

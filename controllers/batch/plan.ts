@@ -9,7 +9,9 @@ import { type Chunk, type Ledger, unfinishedOf } from "#api/batches/ledger.ts";
 import { maxChunkItems, maxParallelism } from "#api/batches/limits.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import { hasSizes } from "#api/runtimes/sizes.ts";
 import { capacityOf, replicasOf } from "#api/runtimes/spec.ts";
+import { burstPods } from "#controllers/runtime-pool/growth.ts";
 import type { ReconcileTime, ReconcileTimer } from "#kube/reconcile-time.ts";
 import { lowest, sizeOf, subtract } from "#util/index-set.ts";
 import { parseTime, timestamp } from "#util/time.ts";
@@ -37,6 +39,9 @@ const shortCommandMicroseconds = 10_000;
 /** By this time, the first chunks have reported their items, unless the items are slow. */
 const firstReportMs = 1500;
 
+/** A Batch that finishes within this time gains nothing from a new Pod. */
+const podStartMs = 3000;
+
 const clamp = (value: number, min: number, max: number) => Math.max(min, Math.min(max, value));
 
 export function parallelismOf(
@@ -46,11 +51,23 @@ export function parallelismOf(
   hasRunFor: (ms: number) => boolean,
 ): number {
   const podSlots = capacityOf(runtime.spec)?.runs ?? 1;
-  const slots = podSlots * (runtime.spec.autoscaling?.maxReplicas ?? replicasOf(runtime.spec));
+  const slots = podSlots * usablePods(runtime, hasRunFor);
   const cores = Number(runtime.metadata.annotations?.[sharedCoresAnnotation]);
   // Starting more Pods on the same cores would only take CPU time from the commands.
   const isLimited = Number.isInteger(cores) && hasShortCommands(spec, ledger, hasRunFor);
   return spec.parallelism ?? clamp(isLimited ? clamp(cores, podSlots, slots) : slots, 1, maxParallelism);
+}
+
+/**
+ * A pool with `autoscaling.maxResources` can have many more Pods than a Batch needs. Chunks for all of them would be
+ * tiny, so a Batch starts with the Pods that are ready, and asks for a few more at a time if it lasts.
+ */
+function usablePods({ spec, status }: Runtime, hasRunFor: (ms: number) => boolean): number {
+  const maxPods = spec.autoscaling?.maxReplicas ?? replicasOf(spec);
+  if (!hasSizes(spec)) return maxPods;
+
+  const added = hasRunFor(podStartMs) ? burstPods : 0;
+  return clamp((status?.readyReplicas ?? 0) + added, 1, maxPods);
 }
 
 /** Until the first report, the commands of a large Batch are assumed to be short. */

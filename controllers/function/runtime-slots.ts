@@ -5,7 +5,9 @@ import { isReplicaOf } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes/spec.ts";
+import { requestsOf } from "#api/runs/spec.ts";
+import { sizeFor, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
+import { sizingOf } from "#api/runtimes/spec.ts";
 import { awaitsSlot, type Informers } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { conditionOf } from "#kube/builtin.ts";
@@ -23,10 +25,13 @@ const runtimeKey = ({ metadata, spec }: FunctionResource): string =>
  * look full.
  */
 export function openPods({ pods, runs, runtimes }: Caches, owner: FunctionResource): OpenPod[] {
-  const slots = capacityOf(runtimes.get(runtimeKey(owner))?.spec ?? {})?.runs ?? 0;
+  const sizing = sizingOf(runtimes.get(runtimeKey(owner))?.spec ?? {});
+  const size = sizeFor(requestsOf(owner.spec.template.spec) ?? {}, sizing);
+  // A larger Pod fits exactly one Run.
+  const slots = size === templateSize ? (sizing.capacity.runs ?? 0) : 1;
   return pods
     .byIndex("runtime", runtimeKey(owner))
-    .filter((pod) => keepsReplicas(pod) && !isIsolated(pod))
+    .filter((pod) => keepsReplicas(pod) && !isIsolated(pod) && sizeOfPod(pod) === size)
     .filter((pod) => runs.byIndex("pod", keyOf(pod)).filter((run) => !isReplicaOf(run, owner)).length < slots)
     .map(({ metadata, status }) => ({
       uid: metadata.uid,

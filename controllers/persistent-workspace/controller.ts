@@ -4,6 +4,7 @@ import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
+import { sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
 import { withKstatus } from "#api/status/kstatus.ts";
 import { withStatus } from "#api/status/with-status.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
@@ -193,9 +194,11 @@ export function createPersistentWorkspace(
     // Each step counts separately, so a job with short steps causes no write.
     if (activeRuns === 0 && isOfRunningJob(workspace)) pace.forget(uid);
     const status = workspace.status ?? persistentWorkspaceStatus(restorePersistentWorkspace(undefined));
+    // Only a first Run can choose a Pod that is larger than the template.
+    const hasSize = (pod: Pod) => awaitsFirstRun(workspace) || sizeOfPod(pod) === templateSize;
     const ready =
       isPending(workspace) && !isDedicated(workspace)
-        ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool)
+        ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool).filter(hasSize)
         : [];
     // The scheduler has already preferred up-to-date Pods for a first Run.
     const upToDate = awaitsFirstRun(workspace) ? ready : ready.filter(isPodUpToDate);

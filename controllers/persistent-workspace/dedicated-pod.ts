@@ -6,6 +6,7 @@ import { podContainers, servicePrefix } from "#api/runtimes/pod-layout.ts";
 import { isolatedPodsOf } from "#api/runtimes/spec.ts";
 import { customPodOf, whyPodIsRejected } from "#api/workspaces/pod.ts";
 import { isReady } from "#controllers/pods.ts";
+import { queuesForCluster } from "#controllers/runtime-pool/shortage.ts";
 import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { isFatal, mostUrgent, type PodProblem, timeLeft } from "#machines/persistent-workspace/pod-problems.ts";
@@ -21,7 +22,7 @@ export interface PodProgress {
    * there is nothing to report yet.
    */
   readonly message?: string;
-  /** Whether the workspace waits only because other work uses all isolated Pods. */
+  /** Whether the workspace waits only because other work uses all isolated Pods, the nodes or the quota. */
   readonly isQueued?: boolean;
 }
 
@@ -63,18 +64,21 @@ export function podProgress(observed: ObservedPod, { now, hasPassed }: Reconcile
       isQueued: max > 0 && observed.hasIsolatedPods === true,
     };
   }
+  const isQueued = queuesForCluster(runtime, set, pod);
   const replicaFailure = conditionOf(set.status?.conditions, "ReplicaFailure");
   if (pod === undefined && replicaFailure?.status === "True") {
     const { message = "" } = replicaFailure;
-    return blockedBy({
+    const blocked = blockedBy({
       kind: "PodRejected",
       response: message,
       hasOwnContainers: containers !== undefined,
       message: `Kubernetes rejected the isolated Pod: ${message.replace(/^pods "[^"]*" /, "it ")}`,
     });
+    return { ...blocked, isQueued };
   }
   const placed = conditionOf(pod?.status?.conditions, "PodScheduled");
-  if (placed?.status === "False") return { problems: [], message: `the isolated Pod has no node: ${placed.message}` };
+  if (placed?.status === "False")
+    return { problems: [], message: `the isolated Pod has no node: ${placed.message}`, isQueued };
   const starting = { problems: [], message: "the isolated Pod is starting" };
   if (pod === undefined || containers === undefined || isReady(pod)) return starting;
   const workspaceContainers = (pod.status?.containerStatuses ?? []).filter(

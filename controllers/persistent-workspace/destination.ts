@@ -6,7 +6,8 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { keyOf } from "#api/meta.ts";
 import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
-import { capacityOf } from "#api/runtimes/spec.ts";
+import { capacityOfSize, sizeFor, sizeOfPod } from "#api/runtimes/sizes.ts";
+import { sizingOf } from "#api/runtimes/spec.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
 import { controllerOf, type Informers } from "#controllers/informers.ts";
 import { cordonTimeOf, hasDiskPressure } from "#controllers/pods.ts";
@@ -38,10 +39,16 @@ export function requestOfJob(workspace: PersistentWorkspace, { runs }: Informers
 
 /** @param ready the Runtime's Pods that accept new work */
 export function hasDestination(workspace: PersistentWorkspace, ready: readonly Pod[], informers: Informers): boolean {
-  const pods = ready.filter((pod) => !hasDiskPressure(pod) && agentVersionOf(pod) >= agentVersions.exactWorkspaces);
+  const runtime = runtimeKeyOf(workspace);
+  const sizing = sizingOf(informers.runtimes.get(runtime)?.spec ?? {});
+  const sizeOfJob = (job: PersistentWorkspace) => sizeFor(requestOfJob(job, informers).requests, sizing);
+  const size = sizeOfJob(workspace);
+  const pods = ready.filter(
+    (pod) => sizeOfPod(pod) === size && !hasDiskPressure(pod) && agentVersionOf(pod) >= agentVersions.exactWorkspaces,
+  );
   // A short Run must not cancel a save. The job will be first in line for the next free slot.
   if (isLeaving(workspace) || pods.length === 0) return pods.length > 0;
-  const runtime = runtimeKeyOf(workspace);
+
   const jobs = informers.workspaces
     .byIndex("runtime", runtime)
     .filter((other) => isOfRunningJob(other) && !isDedicated(other));
@@ -52,10 +59,11 @@ export function hasDestination(workspace: PersistentWorkspace, ready: readonly P
     const betweenSteps = jobs.filter((other) => other.status?.boundPodUID === pod.metadata.uid && !hasRun(other));
     return [...runs.map((run) => workloadOf(run, 0)), ...betweenSteps.map((other) => requestOfJob(other, informers))];
   });
-  const moving = jobs.filter((other) => isLeaving(other) || (isPending(other) && other.spec.restoreFrom !== undefined));
+  const moving = jobs
+    .filter((other) => isLeaving(other) || (isPending(other) && other.spec.restoreFrom !== undefined))
+    .filter((other) => sizeOfJob(other) === size);
   const requests = [...moving, workspace].map((other) => requestOfJob(other, informers));
-  const capacity = capacityOf(informers.runtimes.get(runtime)?.spec ?? {}) ?? {};
-  return pack(used, requests, capacity, Number.POSITIVE_INFINITY).length === pods.length;
+  return pack(used, requests, capacityOfSize(size, sizing), Number.POSITIVE_INFINITY).length === pods.length;
 }
 
 const isLeaving = ({ status }: PersistentWorkspace): boolean => status?.save?.request !== undefined;

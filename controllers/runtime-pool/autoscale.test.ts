@@ -6,9 +6,11 @@ import { workloadOf } from "#controllers/scheduler/workload.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";
-import { autoscale, markKey, type ObservedScaling, type ScaledPod } from "./autoscale.ts";
+import { autoscale } from "./autoscale.ts";
 import { plainRequest, type Request } from "./demand.ts";
+import { markKey } from "./idle-timers.ts";
 import { drainingSince } from "./observe.ts";
+import type { ObservedScaling, ScaledPod } from "./observed-scaling.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
 const policy = { minReplicas: 0, maxReplicas: 10, spareSlots: 0, idleTimeoutMs: 60_000 };

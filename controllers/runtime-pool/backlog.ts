@@ -4,18 +4,17 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes/spec.ts";
 import { awaitsSlot } from "#controllers/informers.ts";
 import { DueSet } from "#controllers/scheduler/due-set.ts";
 import { pendingAction } from "#controllers/scheduler/policies/pending.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
-import { fitsInto, type Request } from "./demand.ts";
+import type { Request } from "./demand.ts";
 
-export interface Backlog {
-  /** The Runs that are ready to be scheduled, and that fit on an empty shared Pod. Iterate before the next change. */
-  readonly waiting: Iterable<Request>;
-  readonly count: number;
+interface Backlog {
+  readonly requests: Amounts;
+  /** The Runs with these requests that are ready to be scheduled. Iterate before the next change. */
+  readonly runs: ReadonlyMap<string, Request>;
 }
 
 /** The Runs of one Runtime, by UID. */
@@ -35,22 +34,15 @@ export class Backlogs {
     if (next !== undefined && awaitsSlot(next)) this.#add(next);
   }
 
-  of(runtime: Runtime, { now, wakeAt }: ReconcileTimer): Backlog {
+  of(runtime: Runtime, { now, wakeAt }: ReconcileTimer): Backlog[] {
     const queue = this.#queues.get(keyOf(runtime));
-    if (queue === undefined) return { waiting: [], count: 0 };
+    if (queue === undefined) return [];
+
     for (let uid = queue.due.take(now); uid !== undefined; uid = queue.due.take(now)) sort(queue, uid, now);
-    const capacity = capacityOf(runtime.spec) ?? {};
-    const sizes = [...queue.bySize.values()].filter(({ requests }) => fitsInto(capacity, requests));
     const due = queue.due.next();
     if (due !== undefined) wakeAt(Math.ceil(due));
-    return {
-      waiting: {
-        *[Symbol.iterator]() {
-          for (const { runs } of sizes) yield* runs.values();
-        },
-      },
-      count: sizes.reduce((sum, { runs }) => sum + runs.size, 0),
-    };
+
+    return [...queue.bySize.values()];
   }
 
   #add(run: Run): void {

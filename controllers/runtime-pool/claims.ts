@@ -2,7 +2,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes/spec.ts";
+import { isolatedCapacityOf } from "#api/runtimes/spec.ts";
 import { customPodOf, whyPodIsRejected } from "#api/workspaces/pod.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
@@ -23,7 +23,7 @@ export function claimsOf(
 ): (Claim & Pick<PersistentWorkspace["spec"], "pod">)[] {
   const workspaces = informers.workspaces.byIndex("needsPod", keyOf(runtime));
   if (workspaces.length === 0) return [];
-  const capacity = capacityOf(runtime.spec) ?? {};
+  const capacity = isolatedCapacityOf(runtime.spec) ?? {};
   // A Run that fits on no Pod would never take the Pod that is left for it.
   const waitingRuns = informers.runs
     .byIndex("awaitsPod", keyOf(runtime))

@@ -6,14 +6,8 @@ import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import {
-  autoscalingOf,
-  capacityOf,
-  drainTimeoutOf,
-  isolatedPodsOf,
-  replicasOf,
-  waitTimeoutOf,
-} from "#api/runtimes/spec.ts";
+import { hasSizes, type Size } from "#api/runtimes/sizes.ts";
+import { drainTimeoutOf, isolatedCapacityOf, isolatedPodsOf } from "#api/runtimes/spec.ts";
 import { isTrue } from "#api/status/conditions.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
 import { confinementReportOf } from "#controllers/agent-reports.ts";
@@ -27,18 +21,10 @@ import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
 import { type ReconcileTimer, reconcileTime } from "#kube/reconcile-time.ts";
 import { hash8 } from "#util/hash.ts";
 import { jsonEqual } from "#util/json.ts";
-import { autoscale, type ObservedScaling } from "./autoscale.ts";
 import { claimsOf } from "./claims.ts";
 import { observeConfinement, withConfinement } from "./confinement.ts";
-import {
-  isStranded,
-  observeCordons,
-  type PlacedSet,
-  placementOf,
-  type Split,
-  splitCordoned,
-  withCordoned,
-} from "./cordon.ts";
+import type { Contender } from "./contention.ts";
+import { isStranded, observeCordons, type PlacedSet, placementOf } from "./cordon.ts";
 import { markDiskPressure } from "./disk-pressure.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
@@ -46,26 +32,18 @@ import { observeEviction } from "./eviction.ts";
 import { createIdentityKeeper } from "./identity-keeper.ts";
 import { type ObservedIsolatedPods, observeIsolated } from "./isolated.ts";
 import { isolatedTemplate } from "./isolated-template.ts";
+import { contendersOf } from "./missing-pods.ts";
 import { watchNodes } from "./node-watch.ts";
-import {
-  type ObservedState,
-  observe,
-  observeOld,
-  observeQuota,
-  type Plan,
-  type PoolChange,
-  rolloutOf,
-} from "./observe.ts";
+import type { ObservedState, Plan, PoolChange } from "./observe.ts";
 import { isOrphanOf, observeOrphans } from "./orphans.ts";
-import { type PoolSettings, podTemplate } from "./pod-template.ts";
+import { type PoolSettings, podTemplate, withCapacity } from "./pod-template.ts";
+import { poolStatusOf } from "./pool-status.ts";
 import { type Problem, problemRetryMs } from "./problem.ts";
 import { observeReader, readerHash, readerTemplate } from "./reader.ts";
 import { delayRefill } from "./refill.ts";
-import { minAvailableOf } from "./rollout-status.ts";
 import { markSaving, withSavedWork } from "./saved-work.ts";
+import { type GroupPlan, planSharedPods } from "./shared-pods.ts";
 import { observeStartup } from "./startup.ts";
-import { statusOf } from "./status.ts";
-import { observeStuckPods } from "./stuck-pods.ts";
 import { withSudo } from "./sudo.ts";
 import { type Demand, poolUsage } from "./usage.ts";
 import { withContainers } from "./workspace-containers.ts";
@@ -98,12 +76,14 @@ export function createRuntimePool(
   /** The keys of isolated Pods on which a running Run was observed. */
   const usedPods = new Set<string>();
   const runtimeClient = client.of(runtimes);
-  const usage = poolUsage(informers, settings);
+  const usage = poolUsage(informers);
   const countWritten = new Map<string, number>();
   const refills = new Map<string, number | undefined>();
   /** The idle times of each Runtime's Pods, for autoscaling and for eviction. */
-  const unneededSince = new Map<string, Map<string, number>>();
+  const unneededSince = new Map<string, Map<Size, Map<string, number>>>();
   const evictionIdleSince = new Map<string, Map<string, number>>();
+  /** The Pods that each Runtime could not get in its last pass. */
+  const contenders = new Map<string, readonly Contender[]>();
   /** Pods and Runs change much more often than their Runtime. */
   const templates = new WeakMap<Runtime, { readonly template: PodTemplateSpec; readonly hash: string }>();
   const resyncKeys = () => keysOf(informers.runtimes);
@@ -133,8 +113,8 @@ export function createRuntimePool(
     // A short Run can start and end between two passes, and must still restart its Pod's idle time.
     const run = next ?? old;
     const pool = `${run?.metadata.namespace}/${run?.spec.runtime}`;
-    for (const byRuntime of [unneededSince, evictionIdleSince])
-      byRuntime.get(pool)?.delete(run?.status?.assignedPodUID ?? "");
+    for (const idleSince of [...(unneededSince.get(pool)?.values() ?? []), evictionIdleSince.get(pool)])
+      idleSince?.delete(run?.status?.assignedPodUID ?? "");
     // The Run is the first user of a workspace that needs a Pod.
     const workspace =
       old === undefined && informers.workspaces.get(`${run?.metadata.namespace}/${run?.spec.workspace?.name}`);
@@ -194,10 +174,9 @@ export function createRuntimePool(
     }
     const time = reconcileTime(clock.now());
     const { template, hash } = templateOf(runtime);
-    const { split, ...observed } = gather(runtime, hash);
     const demand = usage.demandOf(runtime, time);
-    const { replicas, plans: shared } = planShared(runtime, observed, demand, time);
-    const plans = withMaintenance(shared, split, time);
+    const groups = planShared(runtime, demand, time);
+    const [main, ...larger] = groups;
     const isolatedHash = isolatedHashOf(runtime, hash);
     const claims = claimsOf(informers, runtime, settings.cluster !== undefined);
     const allIsolated = gatherIsolated(runtime, isolatedHash);
@@ -216,9 +195,10 @@ export function createRuntimePool(
     const budgetProblem = await identities?.ensureBudget(runtime, signal);
     const problem =
       identityProblem ??
-      (await change(runtime, template, hash, { changes: plans.flatMap(({ changes }) => changes) }, signal)) ??
+      (await change(runtime, template, hash, main, signal)) ??
       (await changeIsolated(isolatedPlan.changes.filter((poolChange) => podFor(poolChange) === undefined))) ??
       (await change(runtime, readerTemplate(template), readerHash, reader, signal));
+    const rejections = await changeLarger(runtime, identityProblem ? [] : larger, signal);
     let containerProblem: Problem | undefined;
     for (const poolChange of identityProblem ? [] : isolatedPlan.changes.filter(podFor)) {
       const rejection = await changeIsolated([poolChange], podFor(poolChange));
@@ -232,47 +212,46 @@ export function createRuntimePool(
     const orphanProblem = await change(runtime, template, hash, observeOrphans(runtime, orphans.map(withPods)), signal);
     const poolProblem = problem ?? evictionProblem;
     const warning = budgetProblem ?? orphanProblem ?? containerProblem;
-    const runs = [split?.actual, ...observed.old].flatMap((set) => set?.pods ?? []).flatMap((poolPod) => poolPod.runs);
-    const allPods = [observed.current, ...observed.old, ...isolated.sets].flatMap((set) => set?.pods ?? []);
-    const startup = observeStartup(
-      runtime,
-      allPods.map(({ pod }) => pod),
-      isolated.wasUsed,
-      time,
-    );
-    const cordoned = split ? [{ set: split.actual.set, pods: split.cordoned }] : [];
-    const sharedPods = [split?.actual, ...observed.old].flatMap((set) => set?.pods ?? []).map(({ pod }) => pod);
+    setContenders(key, contendersOf(runtime, groups, allIsolated.sets));
+
+    const podsIn = (sets: readonly (ObservedState["old"][number] | undefined)[]) =>
+      sets.flatMap((set) => set?.pods ?? []).map(({ pod }) => pod);
+    const openSets = groups.flatMap(({ observed }) => [observed.current, ...observed.old]);
+    const sharedPods = podsIn(groups.flatMap(({ sets }) => sets));
+    const startup = observeStartup(runtime, podsIn([...openSets, ...isolated.sets]), isolated.wasUsed, time);
     const confinement = observeConfinement(runtime, sharedPods, (pod) =>
       confinementReportOf(leaseOf(pod), pod.metadata.uid),
     );
-    const status = {
-      ...statusOf(
-        runtime,
-        { ...observed, replicas, startup: confinement.problem ?? startup.problem, warning },
-        time,
-        poolProblem,
-        [...isolated.sets, ...cordoned],
-      ),
-      usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
-      waitingRuns: demand.waitingRuns,
-      waitingForPods: demand.waitingForPods,
-    };
+    const problems = { problem: poolProblem, startup: confinement.problem ?? startup.problem, warning, rejections };
+    const status = poolStatusOf({ runtime, groups, isolated: isolated.sets, demand, ...problems }, time);
     const reported = withSavedWork(withConfinement(status, confinement, time.now), runtime, informers);
     const retryAfterMs = await writeStatus(key, runtime, reported);
     // No event reports that a rejected write would now succeed.
-    if (isTrue(status.conditions, "Degraded")) time.wakeAt(clock.now() + problemRetryMs);
+    if (isTrue(status.conditions, "Degraded") || rejections.size > 0) time.wakeAt(clock.now() + problemRetryMs);
     const outcome = retryAfterMs === undefined ? done : after(retryAfterMs, "an update of the Run counts");
     return byDeadline(outcome, time.nextDeadline(), clock.now());
   }
 
+  /** Returns the rejections by size. A Run chooses the size, so a rejection is not a problem of the Runtime. */
+  async function changeLarger(runtime: Runtime, groups: readonly GroupPlan[], signal: AbortSignal) {
+    const rejections = new Map<Size, Problem>();
+    for (const group of groups) {
+      const rejection = await change(runtime, group.template, group.hash, group, signal);
+      if (rejection !== undefined) rejections.set(group.size, rejection);
+    }
+    return rejections;
+  }
+
   function forget(key: string): void {
     for (const byRuntime of [countWritten, refills, unneededSince, evictionIdleSince]) byRuntime.delete(key);
+    setContenders(key, []);
   }
 
   /** @param pod the containers of the workspace for which the Pod is created */
   function dedicatedTemplate(runtime: Runtime, pod: WorkspacePod = {}): PodTemplateSpec {
     const { mountHome, allowSudo } = runtime.spec.isolatedPods ?? {};
-    const template = withContainers(isolatedTemplate(templateOf(runtime).template, mountHome), pod);
+    const shared = withCapacity(templateOf(runtime).template, isolatedCapacityOf(runtime.spec) ?? {});
+    const template = withContainers(isolatedTemplate(shared, mountHome), pod);
     return allowSudo && settings.cluster ? withSudo(template, pod) : template;
   }
 
@@ -305,42 +284,33 @@ export function createRuntimePool(
     return informers.replicaSets.byIndex("owner", metadata.uid).filter((set) => !set.metadata.deletionTimestamp);
   }
 
-  function gather(runtime: Runtime, hash: string) {
+  function planShared(runtime: Runtime, demand: Demand, time: ReconcileTimer) {
+    const key = keyOf(runtime);
     const sets = setsOf(runtime).filter((set) => !isReader(set) && !isIsolated(set));
-    const isCurrent = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash] === hash;
-    const current = sets.find(isCurrent);
-    const split = current && splitCordoned(withPods(current));
-    return {
-      split,
-      replicas: replicasOf(runtime.spec),
-      drainTimeoutMs: drainTimeoutOf(runtime.spec),
-      waitTimeoutMs: waitTimeoutOf(runtime.spec),
-      minAvailable: minAvailableOf(runtime, split?.open),
-      current: split?.open,
-      old: sets.filter((set) => !isCurrent(set)).map(withPods),
+    const observed = {
+      runtime,
+      ...templateOf(runtime),
+      sets: sets.map(withPods),
+      demand: demand.bySize,
+      contenders: [...contenders.values()].flat(),
+      keepsFailedJobs: settings.keepsPodsForFailedJobs === true,
+      nodeOf: (pod: Pod) => nodes?.get(pod.spec.nodeName ?? ""),
+      idleSince: unneededSince.get(key) ?? new Map(),
     };
+    const groups = planSharedPods(observed, time);
+    unneededSince.set(key, new Map(groups.map(({ size, idleSince }) => [size, new Map(idleSince)])));
+    return groups;
   }
 
-  /** Plans the shared Pods, and returns the number of Pods that should accept work. */
-  function planShared(
-    runtime: Runtime,
-    observed: ObservedState & Pick<ObservedScaling, "current">,
-    { waiting, isBinding }: Demand,
-    time: ReconcileTimer,
-  ) {
-    const key = keyOf(runtime);
-    const policy = autoscalingOf(runtime.spec);
-    if (policy === undefined) {
-      unneededSince.delete(key);
-      return { replicas: observed.replicas, plans: [observe(observed, time)] };
+  /** Wakes the pools that may have to make way, or no longer have to. */
+  function setContenders(key: string, next: readonly Contender[]): void {
+    if (jsonEqual(contenders.get(key) ?? [], next)) return;
+    if (next.length > 0) contenders.set(key, next);
+    else contenders.delete(key);
+
+    for (const runtime of informers.runtimes.values()) {
+      if (hasSizes(runtime.spec)) controller.enqueue(keyOf(runtime), { afterMs: usageDelayMs });
     }
-    const capacity = capacityOf(runtime.spec) ?? {};
-    const idleSince = unneededSince.get(key) ?? new Map();
-    const isShort = observed.old.length > 0 && rolloutOf(observed).shortage > 0;
-    const rolloutReplicas = isShort ? runtime.status?.rolloutReplicas : undefined;
-    const plan = autoscale({ ...observed, rolloutReplicas, policy, capacity, waiting, isBinding, idleSince }, time);
-    unneededSince.set(key, new Map(plan.idleSince));
-    return { replicas: plan.replicas, plans: [plan, observeOld({ ...observed, replicas: plan.replicas }, time)] };
   }
 
   function planIsolated(key: string, observed: ObservedIsolatedPods, time: ReconcileTimer): Plan {
@@ -399,15 +369,6 @@ export function createRuntimePool(
       controller.start(signal);
     },
   };
-}
-
-/** Adjusts the plans for cordoned Pods. If they change nothing, adds a quota retry or the replacement of stuck Pods. */
-function withMaintenance(shared: Plan[], split: Split | undefined, time: ReconcileTimer): Plan[] {
-  const [sizing, ...others] = shared;
-  const plans: Plan[] = split && sizing ? [withCordoned(sizing, split, time), ...others] : shared;
-  if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeQuota(split?.actual.set, time));
-  if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeStuckPods(split?.actual, time));
-  return plans;
 }
 
 /**

@@ -6,7 +6,6 @@ import { cordonTimeOf, isReady } from "#controllers/pods.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { timestamp } from "#util/time.ts";
-import type { ScaledPod } from "./autoscale.ts";
 import {
   activePodsOf,
   drainingSince,
@@ -16,6 +15,7 @@ import {
   type Plan,
   type PoolChange,
 } from "./observe.ts";
+import type { ScaledPod } from "./observed-scaling.ts";
 
 const unschedulable = "node.kubernetes.io/unschedulable";
 

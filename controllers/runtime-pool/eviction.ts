@@ -5,9 +5,9 @@ import { settleMs } from "#api/runtimes/retirement.ts";
 import { cordonTimeOf } from "#controllers/pods.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
-import type { IdleSince } from "./autoscale.ts";
 import type { PlacedPod } from "./cordon.ts";
 import { isIdle, isInactive, type Plan, type PoolChange } from "./observe.ts";
+import type { IdleSince } from "./observed-scaling.ts";
 
 /** How long a Pod must be idle before it can be evicted. The delay avoids two writes for each short Run. */
 export const evictableAfterMs = 30_000;

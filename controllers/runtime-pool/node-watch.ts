@@ -10,7 +10,7 @@ import { drainTaintsOf, isUnreachable } from "./cordon.ts";
  * again
  */
 export function watchNodes(deps: ControllerDeps, { pods }: Informers, wake: (runtime: string) => void): Informer<Node> {
-  const informer = createInformer(deps.client, nodes, { ...deps, transform: onlySpec });
+  const informer = createInformer(deps.client, nodes, { ...deps, transform: trimNode });
   informer.onChange((old, next) => {
     if (jsonEqual(drainTaintsOf(old), drainTaintsOf(next)) && isUnreachable(old) === isUnreachable(next)) return;
     const name = (next ?? old)?.metadata.name;
@@ -22,4 +22,8 @@ export function watchNodes(deps: ControllerDeps, { pods }: Informers, wake: (run
 }
 
 /** The status, with its list of images, is the bulk of a Node. */
-const onlySpec = ({ metadata, spec }: Node): Node => ({ metadata, ...(spec && { spec }) });
+const trimNode = ({ metadata, spec, status }: Node): Node => ({
+  metadata,
+  ...(spec && { spec }),
+  ...(status?.allocatable && { status: { allocatable: status.allocatable } }),
+});

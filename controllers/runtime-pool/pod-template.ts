@@ -1,4 +1,5 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { gracePeriodOf } from "#api/runs/grace-period.ts";
 import { agentVersions } from "#api/runtimes/agent-version.ts";
@@ -34,7 +35,7 @@ export interface PoolSettings {
   readonly sweepIntervalMs?: number;
   /** Whether agents must keep the logs and artifacts of archived runs. */
   readonly hasArchive?: boolean;
-  /** Whether autoscaling keeps a Pod for the files of a failed job. An idle Pod of a local cluster costs little. */
+  /** Whether all autoscaling keeps a Pod for the files of a failed job. An idle Pod of a local cluster costs little. */
   readonly keepsPodsForFailedJobs?: boolean;
   /** Whether the API server has Node objects, which can be cordoned. Default: true if `cluster` is set. */
   readonly hasNodes?: boolean;
@@ -118,6 +119,18 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
       containers: [server(runtime, runtimeContainer, cluster), ...others.map(unprivileged)],
       volumes: [...(user.volumes ?? []), ...volumes(runtime), ...(cluster ? clusterVolumes() : [])],
     },
+  };
+}
+
+/** Changes the capacity that a Pod declares to the scheduler, and that its agent enforces. */
+export function withCapacity({ metadata, spec }: PodTemplateSpec, capacity: Amounts): PodTemplateSpec {
+  const withFlag = (arg: string) => (arg.startsWith("--capacity=") ? `--capacity=${stableJson(capacity)}` : arg);
+  const initContainers = (spec.initContainers ?? []).map((container) =>
+    container.name === podContainers.agent ? { ...container, args: (container.args ?? []).map(withFlag) } : container,
+  );
+  return {
+    metadata: { ...metadata, annotations: { ...metadata?.annotations, [annotations.capacity]: stableJson(capacity) } },
+    spec: { ...spec, initContainers },
   };
 }
 

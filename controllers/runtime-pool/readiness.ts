@@ -1,11 +1,13 @@
 /** Decides the conditions `Ready` and `Stalled` of a Runtime, which Helm and Flux wait for. */
 
 import type { Runtime } from "#api/kinds/runtime.ts";
+import { hasSizes } from "#api/runtimes/sizes.ts";
 import { autoscalingOf, isolatedPodsOf } from "#api/runtimes/spec.ts";
 import { isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
+import { fitsInPlaceOf, footprintOf } from "./contention.ts";
 import { isInactive, type ObservedState, type Rollout } from "./observe.ts";
 
 /** How long an error may last before it counts as permanent. A registry or an admission webhook can fail briefly. */
@@ -22,13 +24,19 @@ const progressDeadlineMs = 600_000;
  * @param isolated the isolated Pods of the current template
  */
 export function isPoolReady(
-  { metadata, spec, status }: Runtime,
+  runtime: Runtime,
   observed: ObservedState,
-  { updated, kept }: Rollout,
+  rollout: Rollout,
   isolated: ObservedState["old"],
   isFailing: boolean,
 ): boolean {
-  if (kept.length > 0 || updated < (autoscalingOf(spec)?.minReplicas ?? observed.replicas)) return false;
+  if (servesDespiteShortage(runtime, observed, rollout) && waitsOnlyForCapacity(observed, rollout)) return true;
+
+  const { metadata, spec, status } = runtime;
+  const { updated, kept } = rollout;
+  // A pool that shares the cluster may never get a replacement for each of its old Pods.
+  const awaitsReplacements = kept.length > 0 && !(hasSizes(spec) && updated > 0);
+  if (awaitsReplacements || updated < (autoscalingOf(spec)?.minReplicas ?? observed.replicas)) return false;
   const isolatedPods = isolated.flatMap(({ pods }) => pods);
   if (updated > 0 || isolatedPods.some(({ pod, activeRuns }) => isReady(pod) || activeRuns > 0)) return true;
   if (isFailing) return false;
@@ -36,6 +44,27 @@ export function isPoolReady(
     status?.observedGeneration === metadata.generation && conditionOf(status?.conditions, "Ready")?.status === "True";
   return wasReady || (observed.replicas === 0 && isolatedPodsOf(spec).warm === 0);
 }
+
+/**
+ * Whether a pool with `autoscaling.maxResources` has its minimum of working Pods, so that a full cluster or quota is
+ * routine. Old Pods count only if a new Pod would fit in their place. Otherwise, the template may never fit.
+ */
+export function servesDespiteShortage(
+  { spec }: Runtime,
+  { current, old }: ObservedState,
+  { updated, kept }: Rollout,
+): boolean {
+  if (!hasSizes(spec) || current === undefined) return false;
+  if (updated + kept.length < (autoscalingOf(spec)?.minReplicas ?? 0)) return false;
+
+  const newPod = footprintOf(current.set.spec.template.spec);
+  const substitutes = old.filter(({ pods }) => pods.some((poolPod) => kept.includes(poolPod)));
+  return updated > 0 || substitutes.every(({ set }) => fitsInPlaceOf(newPod, footprintOf(set.spec.template.spec)));
+}
+
+/** Whether some new Pods are waiting for capacity, and all the others work. */
+const waitsOnlyForCapacity = ({ current }: ObservedState, { updated, shortage }: Rollout): boolean =>
+  shortage > 0 && updated + shortage >= (current?.set.spec.replicas ?? 1);
 
 /** Whether a ReplicaSet has failed to start a Pod for so long that waiting is unlikely to help. */
 export function hasStalled(

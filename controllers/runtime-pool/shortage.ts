@@ -1,5 +1,8 @@
 /** Detects that the cluster or a quota has no capacity for the Pods of a ReplicaSet. */
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { approximateAmount } from "#api/kubernetes/quantity.ts";
 import { annotations } from "#api/labels.ts";
+import { hasSizes } from "#api/runtimes/sizes.ts";
 import { isDeleting } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
@@ -11,15 +14,32 @@ import { parseTime } from "#util/time.ts";
 const occupied =
   /Insufficient |Too many pods|free ports|anti-affinity rules|topology spread constraints(?! \(missing)|max volume count/;
 
-function quotaFailure({ status }: ReplicaSet) {
+export function quotaFailure({ status }: ReplicaSet) {
   const failure = conditionOf(status?.conditions, "ReplicaFailure");
   return failure?.status === "True" && failure.message?.includes("exceeded quota") ? failure : undefined;
 }
 
-function lacksNode({ status }: Pod): boolean {
+/** Whether one Pod requests more than the quota allows in total, so that removing other Pods cannot help. */
+function exceedsWholeQuota(set: ReplicaSet): boolean {
+  const [, requested = "", limited = ""] =
+    /requested: (\S+), used: \S+, limited: (\S+)/.exec(quotaFailure(set)?.message ?? "") ?? [];
+  const amountsIn = (list: string) => list.split(",").map((entry) => entry.split("=") as [string, string]);
+  const limits = new Map(amountsIn(limited));
+
+  return amountsIn(requested).some(([name, amount]) => approximateAmount(amount) > approximateAmount(limits.get(name)));
+}
+
+export function lacksNode({ status }: Pod): boolean {
   const scheduled = conditionOf(status?.conditions, "PodScheduled");
   return scheduled?.status === "False" && occupied.test(scheduled.message ?? "");
 }
+
+/** Whether a full quota keeps the ReplicaSet from creating a Pod that the quota could hold. */
+export const lacksQuota = (set: ReplicaSet): boolean => quotaFailure(set) !== undefined && !exceedsWholeQuota(set);
+
+/** Whether an isolated Pod waits behind other work. Only a Runtime that shares the cluster expects it to be full. */
+export const queuesForCluster = ({ spec }: Runtime, set: ReplicaSet, pod: Pod | undefined): boolean =>
+  hasSizes(spec) && (pod === undefined ? lacksQuota(set) : lacksNode(pod));
 
 /** Returns the number of replicas that are waiting for capacity. */
 export function shortageOf(set: ReplicaSet, pods: readonly Pod[]): number {

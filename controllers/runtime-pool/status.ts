@@ -1,6 +1,7 @@
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
+import { sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
 import { setCondition } from "#api/status/conditions.ts";
 import { withStalled } from "#api/status/kstatus.ts";
 import { hasEnded, isDeleting, isDraining, isReady } from "#controllers/pods.ts";
@@ -8,8 +9,9 @@ import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { type ObservedState, type PoolPod, rolloutOf } from "./observe.ts";
 import type { Problem } from "./problem.ts";
-import { hasStalled, isPoolReady } from "./readiness.ts";
+import { hasStalled, isPoolReady, servesDespiteShortage } from "./readiness.ts";
 import { holdersOf, type RolloutReport, reportRollout } from "./rollout-status.ts";
+import { lacksNode, quotaFailure } from "./shortage.ts";
 
 const isActive = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 
@@ -19,7 +21,7 @@ const isActive = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
  * @param observed includes the problem of Pods that never become ready, which is reported if Kubernetes gives no
  *   explanation, and a warning about a problem that does not keep the Pods from working
  * @param problem the problem that the last pass encountered while changing the pool
- * @param isolated the isolated Pods, which are not replicas but whose Runs and problems count
+ * @param isolated the other Pods, such as isolated Pods, which are not counted as replicas but whose Runs and problems count
  */
 export function statusOf(
   runtime: Runtime,
@@ -40,7 +42,8 @@ export function statusOf(
   const report = reportRollout(observed, rollout);
   const growing = current.length < wanted || isFinishingScaleUp(runtime, ready.length, wanted);
   const working = [...activePods, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isActive(pod))];
-  const degradation = problem ?? podProblemOf(observed, isolated, working, report);
+  const isServing = servesDespiteShortage(runtime, observed, rollout);
+  const degradation = problem ?? podProblemOf(observed, isolated, report, isServing);
   const hasWorkingPod = working.some(({ pod, activeRuns }) => isReady(pod) || activeRuns > 0);
 
   let conditions = (old.conditions ?? []) as readonly Condition[];
@@ -54,7 +57,7 @@ export function statusOf(
   };
   if (wanted === 0 && isolated.length > 0 && degradation !== undefined && !hasWorkingPod)
     set("Available", false, "MinimumReplicasUnavailable", "no isolated Pod is ready");
-  else if (ready.length >= wanted)
+  else if (ready.length >= wanted || isServing)
     set("Available", true, "MinimumReplicasAvailable", availableMessage(runtime, ready.length, wanted));
   else set("Available", false, "MinimumReplicasUnavailable", `${ready.length} of ${wanted} Pods are ready`);
   if (rolling) set("Progressing", true, "RolloutInProgress", report.message);
@@ -127,18 +130,34 @@ function scaleDownMessage(
   return [progress, ...holders].join("; ");
 }
 
-/** Returns the problem that best explains why Pods are missing or failing. */
+/**
+ * Returns the problem that best explains why Pods are missing or failing.
+ *
+ * @param isServing whether the pool works although it is short of capacity. Its waiting Runs then report the shortage.
+ */
 function podProblemOf(
   observed: ObservedState & { readonly startup?: Problem | undefined },
-  isolated: ObservedState["old"],
-  working: readonly PoolPod[],
+  others: ObservedState["old"],
   report: RolloutReport,
+  isServing: boolean,
 ): Problem | undefined {
+  const ignoresShortage = isServing && !report.isBlocked;
+  // The size is the choice of a Run, so the Run also reports why Kubernetes does not accept that size.
+  const isLarger = ({ set }: ObservedState["old"][number]) => sizeOfPod(set.spec.template) !== templateSize;
+  const isReportedByRuns = (pod: Pod) =>
+    (ignoresShortage && lacksNode(pod)) || (sizeOfPod(pod) !== templateSize && pod.spec.nodeName === undefined);
+  const current = observed.current ? [observed.current] : [];
+  const sets = [...current, ...others].filter(
+    (each) => !isLarger(each) && !(ignoresShortage && quotaFailure(each.set)),
+  );
+  const podsOf = (from: ObservedState["old"]) =>
+    from.flatMap(({ pods }) => pods).filter(({ pod }) => isActive(pod) && !isReportedByRuns(pod));
+
   // A new Pod that cannot start explains more than the next Pod, which is waiting for capacity.
   const podProblem =
-    failingPod((observed.current?.pods ?? []).filter(({ pod }) => isActive(pod) && pod.spec.nodeName)) ??
-    [observed.current, ...isolated].map(replicaFailureOf).find(Boolean) ??
-    failingPod(working) ??
+    failingPod(podsOf(current).filter(({ pod }) => pod.spec.nodeName)) ??
+    sets.map(replicaFailureOf).find(Boolean) ??
+    failingPod(podsOf([...current, ...observed.old, ...others])) ??
     observed.startup;
   if (!report.isBlocked) return podProblem;
   return { reason: "RolloutBlocked", message: `${report.message}. Kubernetes reports: ${podProblem?.message}` };

@@ -4,26 +4,29 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes/spec.ts";
+import { largestOf, type Size, sizeFor, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
+import { sizingOf } from "#api/runtimes/spec.ts";
 import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
 import { expectsSave } from "#api/workspaces/save.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { requestOfJob } from "#controllers/persistent-workspace/destination.ts";
-import { isOfFinishedJob, isOfRunningJob } from "#controllers/persistent-workspace/jobs.ts";
+import { isOfFinishedJob, isOfJob, isOfRunningJob } from "#controllers/persistent-workspace/jobs.ts";
 import { cordonTimeOf } from "#controllers/pods.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
-import type { ObservedScaling, ScaledPod } from "./autoscale.ts";
+import { parseTime } from "#util/time.ts";
 import { Backlogs } from "./backlog.ts";
 import { concat, fitsInto, type Request } from "./demand.ts";
-import type { PoolSettings } from "./pod-template.ts";
+import type { ObservedScaling, ScaledPod } from "./observed-scaling.ts";
 import { workspaceDemandOf } from "./workspace-demand.ts";
 
 /** The work that is waiting for a Runtime. */
-export interface Demand extends Pick<ObservedScaling, "waiting" | "isBinding"> {
+export interface Demand {
+  /** Has entries only for the sizes that work is waiting for. */
+  readonly bySize: ReadonlyMap<Size, Pick<ObservedScaling, "waiting" | "isBinding">>;
   readonly waitingRuns: number;
   readonly waitingForPods: number;
 }
@@ -36,7 +39,7 @@ const isUnassigned = ({ status }: Run) => status?.assignedPodUID === undefined;
 const isTask = ({ spec, status }: Run) =>
   spec.mode?.session === undefined && (status?.phase === "Scheduled" || status?.phase === "Running");
 
-export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: PoolSettings) {
+export function poolUsage(informers: Informers) {
   const backlogs = new Backlogs();
   /** The number of Pending Runs of each Runtime that has any. */
   const pendingRuns = new Map<string, number>();
@@ -80,9 +83,7 @@ export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: Pool
   const isOfFailedJob = (workspace: PersistentWorkspace) =>
     isBound(workspace) && evictionThresholdOf(workspace) === "NearlyFull";
   const isEvictable = (workspace: PersistentWorkspace) =>
-    evictionThresholdOf(workspace) !== undefined &&
-    !isUsed(workspace) &&
-    !(keepsPodsForFailedJobs && isOfFailedJob(workspace));
+    evictionThresholdOf(workspace) !== undefined && !isUsed(workspace);
   const hasFiles = (workspace: PersistentWorkspace) => workspace.status?.phase !== "Lost" && !isSaved(workspace);
   const needsSave = (workspace: PersistentWorkspace) =>
     !isDedicated(workspace) &&
@@ -138,22 +139,54 @@ export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: Pool
       get hasFailedJob() {
         return hasWorkspace(isOfFailedJob);
       },
+      get isTaken() {
+        return (
+          sizeOfPod(pod) !== templateSize &&
+          hasWorkspace((workspace) => isOfRunningJob(workspace) && !isSaved(workspace))
+        );
+      },
+      get isPinned() {
+        return !runs.every(isTask) || hasWorkspace((workspace) => isBound(workspace) && !isOfJob(workspace));
+      },
+      get startTimes() {
+        return runs.flatMap(({ status }) =>
+          status?.phase === "Scheduled" ? [] : (parseTime(status?.startTime) ?? []),
+        );
+      },
     };
   }
 
   function demandOf(runtime: Runtime, time: ReconcileTimer): Demand {
-    const backlog = backlogs.of(runtime, time);
+    const sizing = sizingOf(runtime.spec);
+    const largest = largestOf(sizing);
+    const fits = ({ requests }: Pick<Request, "requests">) => fitsInto(largest, requests);
+    const bySize = <T extends Pick<Request, "requests">>(work: readonly T[]) =>
+      Map.groupBy(work.filter(fits), ({ requests }) => sizeFor(requests, sizing));
+
     const { firstRuns, immediate } = workspaceDemandOf(informers, runtime, time.now);
-    const capacity = capacityOf(runtime.spec) ?? {};
-    const fitting = firstRuns.map(firstRequestOf).filter(({ requests }) => fitsInto(capacity, requests));
     // A job on a cordoned node moves only when there is a Pod for it.
     const staying = informers.workspaces.byIndex("runtime", keyOf(runtime)).filter(expectsSave);
-    const destinations = staying.map((workspace) => requestOfJob(workspace, informers));
+    const moving = bySize(staying.map((workspace) => requestOfJob(workspace, informers)));
+    const first = bySize(firstRuns.map(firstRequestOf));
+    const backlog = bySize(backlogs.of(runtime, time));
+
+    const demandFor = (size: Size) => ({
+      waiting: {
+        [Symbol.iterator]: () =>
+          concat(
+            moving.get(size) ?? [],
+            first.get(size) ?? [],
+            ...(backlog.get(size) ?? []).map(({ runs }) => runs.values()),
+          ),
+      },
+      isBinding: first.has(size) || (size === templateSize && immediate > 0),
+    });
+    const sizes = [...moving.keys(), ...first.keys(), ...backlog.keys(), ...(immediate > 0 ? [templateSize] : [])];
+    const standalone = [...backlog.values()].flat().reduce((sum, { runs }) => sum + runs.size, 0);
     return {
-      waiting: { [Symbol.iterator]: () => concat(destinations, fitting, backlog.waiting) },
-      isBinding: immediate + fitting.length > 0,
+      bySize: new Map(sizes.map((size) => [size, demandFor(size)])),
       waitingRuns: pendingRuns.get(keyOf(runtime)) ?? 0,
-      waitingForPods: backlog.count + fitting.length + immediate,
+      waitingForPods: standalone + [...first.values()].flat().length + immediate,
     };
   }
 

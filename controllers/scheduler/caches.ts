@@ -6,9 +6,8 @@ import { annotations, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { unfinishedRuns } from "#api/runs/spec.ts";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
-import { capacityOf } from "#api/runtimes/spec.ts";
 import { inputBytesOf } from "#api/workspaces/disk-space.ts";
-import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
+import { type Container, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Clock, Logger, Random } from "#system/ports.ts";
@@ -111,9 +110,10 @@ function trimMode(mode: NonNullable<Run["spec"]["mode"]>): typeof mode {
 
 export function trimRuntime(runtime: Runtime): Runtime {
   const { annotations: _annotations, ...metadata } = runtime.metadata;
-  // The memory capacity can come from the template.
-  const capacity = { resources: { ...(capacityOf(runtime.spec) ?? runtime.spec.capacity?.resources) } };
-  return { ...runtime, metadata, spec: { ...runtime.spec, capacity, template: { spec: { containers: [] } } } };
+  // The capacity can come from the resources of the runtime container.
+  const [{ name, resources } = { name: podContainers.runtime }] = runtime.spec.template.spec.containers as Container[];
+  const containers = [{ name, ...(resources && { resources }) }];
+  return { ...runtime, metadata, spec: { ...runtime.spec, template: { spec: { containers } } } };
 }
 
 export function trimPod(pod: Pod): Pod {

@@ -2,10 +2,11 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { group, labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes/spec.ts";
+import { hasSizes } from "#api/runtimes/sizes.ts";
+import { capacityOf, isolatedCapacityOf, sizingOf } from "#api/runtimes/spec.ts";
 import { reservationOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
-import { jsonEqual } from "#util/json.ts";
+import { jsonEqual, stableJson } from "#util/json.ts";
 import type { Bookings } from "./bookings.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Objects } from "./objects.ts";
@@ -136,6 +137,16 @@ function viewRuntime(runtime: Runtime): RuntimeView {
     capacity: capacityOf(runtime.spec) ?? {},
     ...desiredFeatures(runtime.spec),
     ...(runtime.spec.autoscaling !== undefined && { packs: true }),
+    ...(hasSizes(runtime.spec) && { sizes: viewSizes(runtime) }),
+  };
+}
+
+function viewSizes({ spec, status }: Runtime): NonNullable<RuntimeView["sizes"]> {
+  const shortages = (status?.shortages ?? []).map((shortage) => [stableJson(shortage.requests ?? {}), shortage]);
+  return {
+    ...sizingOf(spec),
+    isolatedCapacity: isolatedCapacityOf(spec) ?? {},
+    shortages: Object.fromEntries(shortages),
   };
 }
 

@@ -1,4 +1,5 @@
 import { type Amounts, formatAmounts } from "#api/kubernetes/quantity.ts";
+import { largestOf } from "#api/runtimes/sizes.ts";
 import type { WaitingReason } from "#api/status/reasons.ts";
 import { withoutCohort } from "./filters/run-affinity.ts";
 import { withoutWorkspace } from "./filters/workspace.ts";
@@ -51,6 +52,19 @@ export function isRejectedByLabels(rejections: Iterable<Rejection>): boolean {
 
 /** Summarizes the rejections as one reason, one message and the events to wait for. */
 export function explain(run: Workload, snapshot: Snapshot, rejections: Rejections): Waiting {
+  const found = explainPods(run, snapshot, rejections);
+
+  const wantsPod = found.reason === "NoReadyPods" || (found.reason === "InsufficientCapacity" && !found.neverFits);
+  const canUseNewPod = wantsPod && !run.exclusive && snapshot.workspace === undefined;
+  const shortage = canUseNewPod ? snapshot.runtime?.sizes?.shortages[snapshot.size] : undefined;
+  if (shortage === undefined) return found;
+
+  // A Run that waits behind other Runs will start even if the pool never gets another Pod.
+  const isQueued = found.reason === "InsufficientCapacity" && shortage.reason !== "Unschedulable";
+  return isQueued ? found : { ...found, reason: shortage.reason, message: shortage.message };
+}
+
+function explainPods(run: Workload, snapshot: Snapshot, rejections: Rejections): Waiting {
   const { runtime, workspace, pool } = snapshot;
   if (runtime === undefined || runtime.deleting) {
     const message = runtime?.deleting
@@ -77,10 +91,11 @@ export function explain(run: Workload, snapshot: Snapshot, rejections: Rejection
       : `Pod ${workspace.slot.view?.name} of workspace ${workspace.name}`;
   switch (reason) {
     case "InsufficientCapacity": {
-      const neverFits = isPermanent && exceeds(run.requests, runtime.capacity);
+      const capacity = largestFor(run, snapshot);
+      const neverFits = isPermanent && exceeds(run.requests, capacity);
       const request = `the resource request (${formatAmounts(run.requests)}${run.exclusive ? ", dedicated Pod" : ""})`;
       const message = neverFits
-        ? `${request} can never fit on ${target}, whose capacity is ${formatAmounts(runtime.capacity)}${tally}`
+        ? `${request} can never fit on ${target}, whose capacity is ${formatAmounts(capacity)}${tally}`
         : `${request} does not fit on ${target}${tally}`;
       return { ...waiting(reason, message, topics), neverFits, byLabels, holdable: rejections.holdable };
     }
@@ -99,9 +114,10 @@ export function explain(run: Workload, snapshot: Snapshot, rejections: Rejection
 }
 
 /** Corrects the reason of a Run that is larger than the Runtime's Pods. */
-function reasonBySize(run: Workload, { runtime, pool }: Snapshot, found: WaitingReason): WaitingReason {
+function reasonBySize(run: Workload, snapshot: Snapshot, found: WaitingReason): WaitingReason {
+  const { runtime, pool } = snapshot;
   const isFirst = run.bookingRole === "first";
-  if (exceeds(run.requests, runtime?.capacity ?? {})) {
+  if (exceeds(run.requests, largestFor(run, snapshot))) {
     // No Pod starts for a Run that is too large, so the missing Pod is not the cause.
     return found === "NoReadyPods" && (runtime?.packs || isFirst) ? "InsufficientCapacity" : found;
   }
@@ -109,6 +125,13 @@ function reasonBySize(run: Workload, { runtime, pool }: Snapshot, found: Waiting
   // If only the Runtime's next Pods are large enough, no other work is in the way.
   const isLargeEnough = (pod: Slot) => pod.view?.availability === "available" && couldFit(pod, run.requests);
   return pool.byLoad().some(isLargeEnough) ? found : "NoReadyPods";
+}
+
+/** Returns the capacity of the largest Pod that the Run could get. */
+function largestFor(run: Workload, { runtime, workspace }: Snapshot): Amounts {
+  if (runtime?.sizes === undefined) return runtime?.capacity ?? {};
+  if (workspace?.kind === "bound") return workspace.slot.view?.capacity ?? {};
+  return run.exclusive ? runtime.sizes.isolatedCapacity : largestOf(runtime.sizes);
 }
 
 /** Returns the topics for free capacity on any Pod, or only on the cohort's Pods. */

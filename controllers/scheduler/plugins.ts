@@ -8,6 +8,7 @@ import { isolation } from "./filters/isolation.ts";
 import { podAvailable } from "./filters/pod-available.ts";
 import { references } from "./filters/references.ts";
 import { runAffinity } from "./filters/run-affinity.ts";
+import { size } from "./filters/size.ts";
 import { upToDate } from "./filters/up-to-date.ts";
 import { workspacePod } from "./filters/workspace.ts";
 import type { Plugins } from "./framework.ts";
@@ -26,6 +27,7 @@ export const defaultPlugins: Plugins = {
     podAvailable,
     isolation,
     workspacePod,
+    size,
     agentVersion,
     confinement,
     artifactStore,

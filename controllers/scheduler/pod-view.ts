@@ -5,6 +5,7 @@ import { referenceKey } from "#api/runs/references.ts";
 import { agentVersionOf } from "#api/runtimes/agent-version.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/runtimes/pod-layout.ts";
 import { identityOfPod, offeredIdentityKeys } from "#api/runtimes/program-identity.ts";
+import { type Size, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
 import { capacityOf } from "#api/runtimes/spec.ts";
 import type { PodSpace } from "#api/workspaces/disk-space.ts";
 import {
@@ -46,6 +47,8 @@ export interface PodView extends PodFeatures {
   readonly node?: string;
   readonly availability: Availability;
   readonly capacity: Amounts;
+  /** Set if the Pod is larger than its Runtime's template. */
+  readonly size?: Size;
   /** The Pod serves exactly one Run with `isolation: Pod`, or one workspace. */
   readonly isolated?: true;
   /** The isolated Pod is reserved for a workspace. */
@@ -88,6 +91,7 @@ export function viewPod(
 ): PodView {
   const { namespace = "", name, uid } = pod.metadata;
   const space = spaceOf(pod);
+  const size = sizeOfPod(pod);
   return {
     key: podKey(namespace, uid),
     namespace,
@@ -97,6 +101,7 @@ export function viewPod(
     ...(pod.spec.nodeName !== undefined && { node: pod.spec.nodeName }),
     availability: availabilityOf(pod, replicaSet, runtimeUID),
     capacity: capacityOfPod(pod),
+    ...(size !== templateSize && { size }),
     ...(isIsolated(pod) && { isolated: true }),
     ...(isIsolated(pod) && reservationOf(setOf(pod, replicaSet)) !== undefined && { reserved: true }),
     ...(hasDiskPressure(pod) && { diskPressure: true }),

@@ -1,5 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { ShortageStatus } from "#api/kinds/runtime.ts";
 import type { Amounts } from "#api/kubernetes/quantity.ts";
+import { type Size, type Sizing, sizeFor, templateSize } from "#api/runtimes/sizes.ts";
 import type { Selector } from "./label-selector.ts";
 import type { Pool } from "./pool.ts";
 import type { Slot } from "./slot.ts";
@@ -7,12 +9,20 @@ import type { PodFeatures } from "./up-to-date.ts";
 import type { Weighted, Workload } from "./workload.ts";
 import { type ResolvedWorkspace, resolveWorkspace } from "./workspace.ts";
 
+interface SizesView extends Sizing {
+  readonly isolatedCapacity: Amounts;
+  /** Why the pool cannot get more Pods of a size. */
+  readonly shortages: Readonly<Record<Size, ShortageStatus>>;
+}
+
 /** The properties of a Runtime that scheduling needs. */
 export interface RuntimeView extends PodFeatures {
   readonly uid: string;
   readonly deleting: boolean;
-  /** The capacity of each Pod, according to the Runtime's spec. */
+  /** The capacity of a shared Pod of the template, according to the Runtime's spec. */
   readonly capacity: Amounts;
+  /** Set if the Runtime's shared Pods have several sizes. */
+  readonly sizes?: SizesView;
   /** Set if the Runtime has autoscaling. Its Runs go to the fullest Pods, so that other Pods can become idle. */
   readonly packs?: true;
 }
@@ -63,6 +73,8 @@ export interface Snapshot {
   /** Absent when the Run is not tied to a workspace. */
   readonly workspace: ResolvedWorkspace | undefined;
   readonly affinity: AffinityView;
+  /** The size of the shared Pods that the Run can choose from. */
+  readonly size: Size;
 }
 
 /** The source of a snapshot. */
@@ -78,8 +90,10 @@ const noAffinity: AffinityView = { required: [], avoided: noPods, repelling: noP
 
 export function takeSnapshot(run: Workload, cluster: ClusterState): Snapshot {
   const pool = cluster.pool(run.pool);
+  const runtime = cluster.runtime(run.namespace, run.runtime);
   return {
-    runtime: cluster.runtime(run.namespace, run.runtime),
+    runtime,
+    size: runtime?.sizes ? sizeFor(run.requests, runtime.sizes) : templateSize,
     pool,
     workspace:
       run.workspace === undefined

@@ -175,6 +175,7 @@ const statechart = base.createStateConfig({
               "RuntimeNotFound",
               "NoReadyPods",
               "InsufficientCapacity",
+              "Unschedulable",
               "WorkspaceNotFound",
               "WorkspaceNotBound",
               "WorkspaceLost",

@@ -7,7 +7,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { KubeObject } from "#api/meta.ts";
 import { Backlogs } from "#controllers/runtime-pool/backlog.ts";
-import { pack } from "#controllers/runtime-pool/demand.ts";
+import { concat, pack } from "#controllers/runtime-pool/demand.ts";
 import type { Task } from "#controllers/scheduler/task.ts";
 import { makePod, makeReplicaSet, makeRun, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { FakeCluster } from "#controllers/scheduler/testing/fake-cluster.ts";
@@ -41,8 +41,8 @@ export async function scheduler(table: Table, isDetailed: boolean): Promise<void
     if (isDetailed) {
       const backlogs = new Backlogs();
       for (let i = 0; i < size.runs; i++) backlogs.runChanged(undefined, makeRun(`r${i}`, shape(i, size)));
-      const sizing = () =>
-        timedSync(() => pack([], backlogs.of(runtime, reconcileTime(0)).waiting, capacity, size.pods));
+      const waiting = () => concat(...backlogs.of(runtime, reconcileTime(0)).map(({ runs }) => runs.values()));
+      const sizing = () => timedSync(() => pack([], waiting(), capacity, size.pods));
       table.addTimes(`sizing an empty pool, ${name}`, Array.from({ length: 20 }, sizing));
     }
     const deliveryMs = timedSync(() => cluster.deliver());

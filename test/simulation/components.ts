@@ -8,6 +8,7 @@ import { PodLogs } from "#local/node/pod-logs.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
 import type { SimulatedCluster } from "./cluster.ts";
 import type { Defect } from "./defects.ts";
+import type { LimitedCluster } from "./limited-cluster.ts";
 import type { Nodes } from "./nodes.ts";
 import { nodeMachine } from "./pod.ts";
 import type { SimulatedProcess } from "./process.ts";
@@ -38,6 +39,7 @@ export class Components {
   /** The TTL of a finished job's workspace. */
   readonly #workspaceTtlSeconds: number;
   #nodes: Nodes | undefined;
+  #limits: LimitedCluster | undefined;
   #controllers: Controllers | undefined;
   readonly #running = new Map<ComponentName, SimulatedProcess>();
 
@@ -52,6 +54,11 @@ export class Components {
   /** Adds nodes that can be drained, and the retention. Call it before the components start. */
   enableMaintenance(nodes: Nodes): void {
     this.#nodes = nodes;
+  }
+
+  /** Lets the node or a quota be full. Call it before the components start. */
+  limitCapacity(limits: LimitedCluster): void {
+    this.#limits = limits;
   }
 
   /** Starts a component that is not running. */
@@ -84,7 +91,9 @@ export class Components {
 
   #connect(name: ComponentName, proc: SimulatedProcess): Client {
     const transport = this.#cluster.network.connect(proc);
-    if (name === "node") return createClient(this.#nodes?.spreadPods(transport) ?? transport);
+    if (name === "node")
+      return createClient(this.#nodes?.spreadPods(transport) ?? this.#limits?.forNode(transport) ?? transport);
+    if (name === "replicaSets") return createClient(this.#limits?.forReplicaSets(transport) ?? transport);
     if (name !== "controllers") return createClient(transport);
     const client = createClient(this.#defect.controllers?.(transport) ?? transport);
     return this.#nodes?.serveTo(proc, client) ?? client;

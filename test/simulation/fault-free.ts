@@ -4,6 +4,7 @@ import { namespaces, type Pod, pods } from "#kube/builtin.ts";
 import { namespace, SimulatedCluster } from "./cluster.ts";
 import { Components } from "./components.ts";
 import { faultKinds } from "./faults.ts";
+import { type ClusterLimits, LimitedCluster } from "./limited-cluster.ts";
 import { autoscalingRules } from "./rules/autoscaling.ts";
 import type { SimArchive } from "./sim-archive.ts";
 import { SimNode } from "./sim-node.ts";
@@ -15,12 +16,14 @@ export async function createFaultFreeSimulation(
   podStartMs: number,
   archive?: SimArchive,
   workspaceTtlSeconds?: number,
+  limits?: ClusterLimits,
 ) {
   const cluster = new SimulatedCluster(1, new Set(faultKinds), archive);
   cluster.addRules(autoscalingRules(cluster, cluster.report));
   await cluster.user.of(namespaces).create({ metadata: { name: namespace } });
   const node = new SimNode(cluster, {}, podStartMs);
   const components = new Components(cluster, node, "cluster", {}, workspaceTtlSeconds);
+  if (limits) components.limitCapacity(new LimitedCluster(cluster, limits));
   components.startAll();
   await cluster.user.of(runtimes).create({
     metadata: { name: "bash", namespace },

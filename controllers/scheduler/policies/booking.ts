@@ -90,9 +90,12 @@ function planBound({ grant, slot, now }: BookingFacts, next: NextRun, key: strin
   const isInSequence = group !== "";
   if (next.isCharged)
     return isInSequence ? { grant: { booking: { kind: "handedOff", podKey: key, requests }, handoffMs } } : {};
-  if (next.backoffMs > defaultMaxBackoffMs) return { due: now + Math.ceil(next.backoffMs - defaultMaxBackoffMs) };
 
   const pod = slot(key);
+  const keepsPod = isInSequence && pod?.view?.size !== undefined;
+  if (next.backoffMs > defaultMaxBackoffMs && !keepsPod)
+    return { due: now + Math.ceil(next.backoffMs - defaultMaxBackoffMs) };
+
   if (pod === undefined || !couldFit(pod, requests)) return { podKey: key };
   if (grant?.booking.podKey === key) {
     const booking = { ...grant.booking, requests };
@@ -102,8 +105,12 @@ function planBound({ grant, slot, now }: BookingFacts, next: NextRun, key: strin
   return { bookingRole: "returning", booking: { kind: "awaited", podKey: key, requests }, podKey: key };
 }
 
-function planHandoff({ grant, now }: BookingFacts): BookingPlan {
+function planHandoff({ grant, now, slot }: BookingFacts): BookingPlan {
   if (grant === undefined) return {};
+  // A larger Pod fits one sequence. If another took it during a pause, this one would wait for all of that sequence.
+  const isOwnPod = slot(grant.booking.podKey)?.view?.size !== undefined && grant.booking.kind === "handedOff";
+  if (isOwnPod) return { booking: grant.booking, grant };
+
   const { booking, handoffMs, idleSince = now } = grant;
   const due = idleSince + handoffMs;
   return now < due ? { booking, grant: { ...grant, idleSince }, due } : {};

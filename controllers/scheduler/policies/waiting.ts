@@ -43,6 +43,8 @@ export type Report =
  */
 function delayOf({ reason, neverFits, interactive, isFirst, requestsMemory }: WaitState, written: Written): number {
   if (reason === "NoReadyPods") return 5000;
+  // Idle Pods may be about to make way.
+  if (reason === "Unschedulable") return 2000;
   const isUrgent = neverFits || interactive || (isFirst && (requestsMemory || written.reason !== undefined));
   return reason === "InsufficientCapacity" && !isUrgent ? 30_000 : 200;
 }

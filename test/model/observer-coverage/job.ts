@@ -1,4 +1,4 @@
-import type { Boundary, MeasuredLifecycle } from "./lifecycle.ts";
+import { type Boundary, type MeasuredLifecycle, podSizes } from "./lifecycle.ts";
 
 const each = (selectors: readonly string[], boundary: Boundary): Record<string, Boundary> =>
   Object.fromEntries(selectors.map((selector) => [selector, boundary]));
@@ -21,6 +21,7 @@ export const job: MeasuredLifecycle = {
     "controllers/workflow-run/job/observe-stop.ts#observeRunStop",
   ],
   boundaries: {
+    ...podSizes,
     ...each(["api/kinds/", "api/schema/", "api/validation/", "api/batches/item-text.ts", "api/logs/"], {
       reason: "Schemas and parsers define the syntax of values and logs. The observers only pass on their results.",
       tests: ["api/validation", "api/batches/item-text.test.ts", "runtime/logs"],
@@ -66,7 +67,7 @@ export const job: MeasuredLifecycle = {
   },
   impossible: {
     "api/runtimes/spec.ts": {
-      "whyNeverFits: capacityOf(runtime.spec) ?? {}": validAmounts,
+      "sizingOf: capacityOf(spec) ?? {}": validAmounts,
       "whyNeverFits: amountsOf(work.resources.requests) ?? {}": validAmounts,
     },
     "api/workspaces/save.ts": {

@@ -37,3 +37,11 @@ export const sharedBoundaries: Readonly<Record<string, Boundary>> = {
     tests: ["workflows/compile", "test/workflows"],
   },
 };
+
+export const podSizes: Readonly<Record<string, Boundary>> = {
+  "api/runtimes/sizes.ts": {
+    reason:
+      "The pool and the scheduler choose the size of a Pod. The observers only compare a request with the result.",
+    tests: ["api/runtimes/sizes.test.ts", "test/simulation/pod-sizes.test.ts"],
+  },
+};

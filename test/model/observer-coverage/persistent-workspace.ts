@@ -1,4 +1,4 @@
-import type { MeasuredLifecycle } from "./lifecycle.ts";
+import { type MeasuredLifecycle, podSizes } from "./lifecycle.ts";
 
 const hasCreationTime = "The API server gives every object a creation time.";
 
@@ -6,6 +6,11 @@ export const persistentWorkspace: MeasuredLifecycle = {
   statecharts: ["persistent-workspace"],
   roots: ["controllers/persistent-workspace/observe-save.ts#saveSupportOf"],
   boundaries: {
+    ...podSizes,
+    "controllers/runtime-pool/shortage.ts": {
+      reason: "The pool interprets the messages of kube-scheduler and of quotas.",
+      tests: ["controllers/runtime-pool", "test/simulation/pod-sizes.test.ts"],
+    },
     "lib/stores/": { reason: "Each store reads its own settings from the flags of an agent.", tests: ["lib/stores"] },
   },
   impossible: {
@@ -17,7 +22,7 @@ export const persistentWorkspace: MeasuredLifecycle = {
       "whyPodIsRejected: containers ?? []": "The schema requires the containers of a template.",
       "whyPodIsRejected: amountOf(name, maximums.get(name) ?? capacity.get(name) ?? 0) ?? 0":
         "Admission rejects a Runtime with an invalid amount.",
-      "whyPodIsRejected: capacityOf(spec) ?? {}": "Admission rejects a Runtime whose capacity is invalid.",
+      "whyPodIsRejected: isolatedCapacityOf(spec) ?? {}": "Admission rejects a Runtime whose capacity is invalid.",
     },
     "controllers/persistent-workspace/binding.ts": {
       "choosePod: parseTime(workspace.metadata.creationTimestamp) ?? 0": hasCreationTime,

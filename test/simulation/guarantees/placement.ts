@@ -1,10 +1,12 @@
 /** Guarantee 9: a job that nothing else holds back starts promptly if a suitable Pod has unreserved capacity. */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { Amounts } from "#api/kubernetes/quantity.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { type Amounts, amountsOf } from "#api/kubernetes/quantity.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { isTerminal, requestsOf } from "#api/runs/spec.ts";
+import { capacityOf } from "#api/runtimes/spec.ts";
 import { conditionOf, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
 import type { SimulatedCluster } from "../cluster.ts";
@@ -30,11 +32,23 @@ function awaitsStart(cluster: SimulatedCluster, run: Run): boolean {
   return first?.runName === run.metadata.name && job?.opened?.filesOf === undefined;
 }
 
-function isSuitable(cluster: SimulatedCluster, { metadata, status }: Pod, run: Run): boolean {
+/** A Pod that is larger than its template suits only the Runs that request exactly what it adds. */
+function hasSizeOf({ metadata }: Pod, run: Run, runtime: Runtime): boolean {
+  const size = amountsOf(JSON.parse(metadata.annotations?.[annotations.size] ?? "{}")) ?? {};
+  const ofTemplate = capacityOf(runtime.spec) ?? {};
+  return Object.keys({ ...runtime.spec.autoscaling?.maxResources, ...size }).every((name) => {
+    const requested = sizeOf(run)[name] ?? 0;
+    return size[name] === undefined ? requested <= (ofTemplate[name] ?? 0) : requested === size[name];
+  });
+}
+
+function isSuitable(cluster: SimulatedCluster, pod: Pod, run: Run): boolean {
+  const { metadata, status } = pod;
   const runtime = cluster.object(runtimes, run.spec.runtime);
   const set = cluster.object(replicaSets, metadata.ownerReferences?.[0]?.name ?? "");
   return (
     runtime !== undefined &&
+    hasSizeOf(pod, run, runtime) &&
     set?.metadata.ownerReferences?.[0]?.uid === runtime.metadata.uid &&
     metadata.labels?.[labels.isolation] === undefined &&
     metadata.annotations?.[annotations.draining] === undefined &&

@@ -1,6 +1,8 @@
+import type { Run } from "#api/kinds/run.ts";
+import { amountsOf } from "#api/kubernetes/quantity.ts";
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
-import { isTerminal } from "#api/runs/spec.ts";
+import { isTerminal, requestsOf } from "#api/runs/spec.ts";
 import { capacityOf } from "#api/runtimes/spec.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { resourceOf, type SimulatedCluster } from "../cluster.ts";
@@ -16,6 +18,29 @@ export function workOn(cluster: SimulatedCluster, { metadata: { uid } }: Pod): s
   ].map(({ metadata }) => metadata.name);
 }
 
+const imageOf = ({ spec }: ReplicaSet) => spec.template.spec.containers[0]?.image;
+
+/** Checks that a Pod which has a `cpu` capacity requests from Kubernetes at least what its Runs request. */
+export function reservationRule(cluster: SimulatedCluster, report: Report): Rule {
+  return {
+    change({ resource, object }) {
+      const { status } = object as unknown as Run;
+      const pod = resource === resourceOf(runs) ? cluster.object(pods, status?.assignedPod ?? "") : undefined;
+      if (!pod?.metadata.annotations?.[annotations.capacity]?.includes("cpu")) return;
+
+      const active = cluster
+        .objects(runs)
+        .filter((run) => run.status?.assignedPodUID === pod.metadata.uid && run.status.phase === "Running");
+      const reserved = amountsOf(pod.spec.containers[0]?.resources?.requests ?? {}) ?? {};
+      for (const name of ["cpu", "memory"]) {
+        const requested = active.reduce((sum, { spec }) => sum + (requestsOf(spec)?.[name] ?? 0), 0);
+        if (requested > (reserved[name] ?? 0))
+          report("requests are reserved in Kubernetes", `Pod ${pod.metadata.name}`, `${requested} of ${name}`);
+      }
+    },
+  };
+}
+
 /** Checks each change to the size of the current ReplicaSet of a Runtime that has autoscaling. */
 export function autoscalingRules(cluster: SimulatedCluster, report: Report): Rule {
   function check(set: ReplicaSet, before: number): void {
@@ -27,6 +52,12 @@ export function autoscalingRules(cluster: SimulatedCluster, report: Report): Rul
     if (replicas > runtime.spec.autoscaling.maxReplicas) {
       report("a pool never grows beyond its maximum", subject, `${replicas} replicas`);
     }
+    const total = cluster
+      .objects(replicaSets)
+      .filter((other) => other.metadata.ownerReferences?.[0]?.uid === owner?.uid && imageOf(other) === imageOf(set))
+      .reduce((sum, { spec }) => sum + (spec.replicas ?? 1), 0);
+    if (runtime.spec.autoscaling.maxResources && replicas > before && total > runtime.spec.autoscaling.maxReplicas)
+      report("a pool never grows beyond its maximum", subject, `${total} replicas of all sizes`);
     // A rollout removes the Pods of an earlier template after the drain timeout, even if they have work.
     const isCurrent =
       template.spec.containers[0]?.image === runtime.spec.template.spec.containers[0]?.image &&

@@ -191,10 +191,19 @@ spec:
                       minimum: 0
                       maximum: 1000
                     maxReplicas:
-                      description: Maximum number of Pods.
+                      description: Maximum number of Pods of all sizes.
                       type: integer
                       minimum: 1
                       maximum: 1000
+                    maxResources:
+                      description: Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that a Run or a job can request. A Pod then offers only what it requests from Kubernetes, a larger Run gets a larger Pod, and the pool yields idle Pods to work that is waiting for the cluster. Adding or removing a resource replaces the Pods.
+                      type: object
+                      maxProperties: 8
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf:
+                          - type: integer
+                          - type: string
                     spareSlots:
                       description: Number of free Run slots to keep ready for new Runs. Defaults to 0.
                       type: integer
@@ -255,7 +264,7 @@ spec:
                   type: object
                   properties:
                     resources:
-                      description: Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. `runs` defaults to 2, and `memory` to the memory limit of the `runtime` container.
+                      description: Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. `runs` defaults to 2, and `memory` to the memory limit of the `runtime` container. A resource in `autoscaling.maxResources` defaults to the request of that container.
                       type: object
                       maxProperties: 16
                       additionalProperties:
@@ -684,6 +693,38 @@ spec:
                 waitingForPods:
                   description: Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a bound workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.
                   type: integer
+                shortages:
+                  description: With `autoscaling.maxResources`, why Pods are missing. Waiting Runs report the same reasons.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A size of which the pool cannot get the Pods that it needs.
+                    type: object
+                    required:
+                      - reason
+                      - message
+                    properties:
+                      requests:
+                        description: Requests by which the Pods exceed the template. Absent for Pods of the template's size.
+                        type: object
+                        maxProperties: 8
+                        additionalProperties:
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                            - type: integer
+                            - type: string
+                      reason:
+                        description: "`Unschedulable` if the cluster or a quota is full, `InsufficientCapacity` if the pool has `autoscaling.maxReplicas` Pods, and `NoReadyPods` if waiting will not help."
+                        type: string
+                        enum:
+                          - Unschedulable
+                          - InsufficientCapacity
+                          - NoReadyPods
+                      message:
+                        description: The explanation, usually from Kubernetes.
+                        type: string
+                        maxLength: 1024
                 savedWork:
                   description: The jobs and workspaces whose saved files a change of `artifactStore` would leave behind.
                   type: object

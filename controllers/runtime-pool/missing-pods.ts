@@ -1,0 +1,96 @@
+/** Reports the Pods that a pool needs and cannot get: to its waiting Runs, and to the pools that could make way. */
+import { maxShortages, type Runtime, type ShortageStatus } from "#api/kinds/runtime.ts";
+import { hasSizes, requestsOfSize, type Size, templateSize } from "#api/runtimes/sizes.ts";
+import { conditionOf, type PodTemplateSpec } from "#kube/builtin.ts";
+import { type Contender, footprintOf } from "./contention.ts";
+import { isInactive, type ObservedState } from "./observe.ts";
+import type { Problem } from "./problem.ts";
+import type { GroupPlan } from "./shared-pods.ts";
+import { lacksNode, lacksQuota } from "./shortage.ts";
+
+type PoolSet = ObservedState["old"][number];
+
+const maxMessageLength = 1000;
+
+/** @param rejections the responses with which the API server has rejected the ReplicaSets of some sizes */
+export function shortagesOf(
+  runtime: Runtime,
+  groups: readonly GroupPlan[],
+  rejections: ReadonlyMap<Size, Problem>,
+): ShortageStatus[] {
+  if (!hasSizes(runtime.spec)) return [];
+
+  const shortages = groups.flatMap((group): ShortageStatus[] => {
+    const found = shortageOf(runtime, group, rejections.get(group.size));
+    if (found === undefined) return [];
+    const requests = group.size === templateSize ? {} : { requests: requestsOfSize(group.size) };
+    return [{ ...requests, reason: found.reason, message: found.message.slice(0, maxMessageLength) }];
+  });
+  return shortages.slice(0, maxShortages);
+}
+
+/** No message names a Pod, because the status of a workflow repeats it. */
+function shortageOf(
+  { metadata, spec }: Runtime,
+  { observed: { current }, lacksReplicas }: GroupPlan,
+  rejection: Problem | undefined,
+): Omit<ShortageStatus, "requests"> | undefined {
+  const newPod = `a new Pod of Runtime ${metadata.name}`;
+  if (rejection !== undefined)
+    return { reason: "NoReadyPods", message: `Kubernetes rejected ${newPod}: ${rejection.message}` };
+
+  const failure = conditionOf(current?.set.status?.conditions, "ReplicaFailure");
+  if (current !== undefined && failure?.status === "True" && hasMissingPods(current)) {
+    const message = `Kubernetes rejected ${newPod}: ${failure.message?.replace(/^pods "[^"]*" is forbidden: /, "")}`;
+    return { reason: lacksQuota(current.set) ? "Unschedulable" : "NoReadyPods", message };
+  }
+
+  for (const { pod } of activePodsIn(current)) {
+    const scheduled = conditionOf(pod.status?.conditions, "PodScheduled");
+    if (scheduled?.status !== "False") continue;
+    // The part about preemption only repeats the counts.
+    const message = `${newPod} has no node: ${scheduled.message?.replace(/ (no new claims to deallocate, )?preemption: .*/s, "")}`;
+    return { reason: lacksNode(pod) ? "Unschedulable" : "NoReadyPods", message };
+  }
+
+  if (!lacksReplicas || activePodsIn(current).length > 0) return undefined;
+  const message = `Pods of other sizes use all ${spec.autoscaling?.maxReplicas} replicas of Runtime ${metadata.name} (autoscaling.maxReplicas)`;
+  return { reason: "InsufficientCapacity", message };
+}
+
+const activePodsIn = (current: PoolSet | undefined) => (current?.pods ?? []).filter((poolPod) => !isInactive(poolPod));
+
+const hasMissingPods = (current: PoolSet): boolean => activePodsIn(current).length < (current.set.spec.replicas ?? 1);
+
+function lackOf(current: PoolSet | undefined): "node" | "quota" | undefined {
+  if (current === undefined) return undefined;
+  if (activePodsIn(current).some(({ pod }) => lacksNode(pod))) return "node";
+
+  return lacksQuota(current.set) && hasMissingPods(current) ? "quota" : undefined;
+}
+
+export function contendersOf(
+  { metadata }: Runtime,
+  groups: readonly GroupPlan[],
+  isolated: readonly PoolSet[],
+): Contender[] {
+  const contender = (template: PodTemplateSpec, rest: Pick<Contender, "size" | "lacks" | "isStarving">): Contender => ({
+    namespace: metadata.namespace ?? "",
+    runtime: metadata.name,
+    pod: footprintOf(template.spec),
+    ...rest,
+  });
+
+  const shared = groups.flatMap(({ size, template, observed: { current, old }, lacksReplicas }) => {
+    const lacks = lackOf(current) ?? (lacksReplicas ? "replica" : undefined);
+    const isStarving = ![current, ...old].flatMap(activePodsIn).some(({ pod }) => pod.spec.nodeName !== undefined);
+    return lacks === undefined ? [] : [contender(template, { size, lacks, isStarving })];
+  });
+  const dedicated = isolated.flatMap((current) => {
+    const lacks = lackOf(current);
+    return lacks === undefined
+      ? []
+      : [contender(current.set.spec.template, { size: undefined, lacks, isStarving: false })];
+  });
+  return [...shared, ...dedicated];
+}

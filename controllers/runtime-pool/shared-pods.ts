@@ -1,0 +1,223 @@
+/** Plans the shared Pods of a Runtime. Each size has a ReplicaSet, and all sizes share `autoscaling.maxReplicas`. */
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { labels } from "#api/labels.ts";
+import { capacityOfSize, hasSizes, type Size, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
+import {
+  type Autoscaling,
+  autoscalingOf,
+  drainTimeoutOf,
+  replicasOf,
+  sizingOf,
+  waitTimeoutOf,
+} from "#api/runtimes/spec.ts";
+import type { Node, Pod, PodTemplateSpec } from "#kube/builtin.ts";
+import type { ReconcileTimer } from "#kube/reconcile-time.ts";
+import { parseTime } from "#util/time.ts";
+import { autoscale, type ScalePlan } from "./autoscale.ts";
+import { type Contender, footprintOf, isInTheWayOf, mustGiveWayTo } from "./contention.ts";
+import { type PlacedSet, type Split, splitCordoned, withCordoned } from "./cordon.ts";
+import { allowedGrowth } from "./growth.ts";
+import {
+  type ObservedState,
+  observe,
+  observeOld,
+  observeQuota,
+  type Plan,
+  type PoolChange,
+  rolloutOf,
+} from "./observe.ts";
+import type { IdleSince, ObservedScaling, Sharing } from "./observed-scaling.ts";
+import { minAvailableOf } from "./rollout-status.ts";
+import { sizedHash, sizedTemplate } from "./sized-template.ts";
+import { observeStuckPods } from "./stuck-pods.ts";
+import type { Demand } from "./usage.ts";
+
+export interface ObservedSharedPods {
+  readonly runtime: Runtime;
+  readonly template: PodTemplateSpec;
+  readonly hash: string;
+  readonly sets: readonly PlacedSet[];
+  readonly demand: Demand["bySize"];
+  /** The Pods that any pool is waiting for. */
+  readonly contenders: readonly Contender[];
+  readonly keepsFailedJobs: boolean;
+  nodeOf(pod: Pod): Node | undefined;
+  /** The result of the previous pass. */
+  readonly idleSince: ReadonlyMap<Size, IdleSince>;
+}
+
+/** The Pods of one size. */
+interface Group {
+  readonly size: Size;
+  readonly template: PodTemplateSpec;
+  readonly hash: string;
+  /** The ReplicaSets of the current template and of earlier templates. */
+  readonly sets: readonly PlacedSet[];
+  readonly split: Split | undefined;
+  readonly observed: ObservedState & Pick<ObservedScaling, "current">;
+}
+
+export interface GroupPlan extends Group, ScalePlan {}
+
+/** Returns a plan for each size, starting with the size of the template. */
+export function planSharedPods(pool: ObservedSharedPods, time: ReconcileTimer): [GroupPlan, ...GroupPlan[]] {
+  const sizes = new Set([
+    templateSize,
+    ...pool.sets.map(({ set }) => sizeOfPod(set.spec.template)),
+    ...pool.demand.keys(),
+  ]);
+  const groups = [...sizes].map((size) => groupOf(pool, size));
+  const plans = planInTurn(pool, groups, time);
+  const main = plans.find(({ size }) => size === templateSize) as GroupPlan;
+  const larger = plans.filter((plan) => plan !== main).sort((a, b) => (a.size < b.size ? -1 : 1));
+
+  // The larger Pods of an old template stay until the new template has proved that it starts.
+  const { kept, updated } = rolloutOf({ ...main.observed, replicas: main.replicas });
+  if (kept.length > 0 && updated === 0) return [main, ...larger];
+
+  const withRollout = (plan: GroupPlan): GroupPlan => {
+    const rollout = observeOld({ ...plan.observed, current: main.observed.current, replicas: 0 }, time);
+    return { ...plan, changes: [...plan.changes, ...rollout.changes] };
+  };
+  return [main, ...larger.map(withRollout)];
+}
+
+function groupOf({ runtime, sets, ...pool }: ObservedSharedPods, size: Size): Group {
+  const hash = sizedHash(pool.hash, size);
+  const ofSize = sets.filter(({ set }) => sizeOfPod(set.spec.template) === size);
+  const current = ofSize.find(({ set }) => set.metadata.labels?.[labels.templateHash] === hash);
+  const split = current && splitCordoned(current);
+  const observed = {
+    replicas: replicasOf(runtime.spec),
+    drainTimeoutMs: drainTimeoutOf(runtime.spec),
+    waitTimeoutMs: waitTimeoutOf(runtime.spec),
+    minAvailable: minAvailableOf(runtime, split?.open),
+    current: split?.open,
+    old: ofSize.filter((placed) => placed !== current),
+  };
+  return {
+    size,
+    hash,
+    sets: ofSize,
+    split,
+    observed,
+    template: sizedTemplate(pool.template, size, sizingOf(runtime.spec)),
+  };
+}
+
+const replicasIn = ({ observed: { current } }: Group): number => (current ? (current.set.spec.replicas ?? 1) : 0);
+
+/** Divides the unused replicas among the sizes that have waiting work. The sizes with the fewest Pods come first. */
+function planInTurn(pool: ObservedSharedPods, groups: readonly Group[], time: ReconcileTimer): GroupPlan[] {
+  const { minReplicas = 0, maxReplicas = 0 } = autoscalingOf(pool.runtime.spec) ?? {};
+  const reserved = (group: Group) => Math.max(replicasIn(group), group.size === templateSize ? minReplicas : 0);
+  let unused = Math.max(0, maxReplicas - groups.reduce((sum, group) => sum + reserved(group), 0));
+  let waitingSizes = pool.demand.size;
+
+  return groups
+    .toSorted((a, b) => replicasIn(a) - replicasIn(b))
+    .map((group) => {
+      const allowance = reserved(group) + Math.ceil(unused / Math.max(1, waitingSizes));
+      const plan = (group.size === templateSize ? planMain : planLarger)(pool, group, allowance, time);
+      unused = Math.max(0, unused - Math.max(0, plan.wanted - reserved(group)));
+      if (pool.demand.has(group.size)) waitingSizes--;
+      return plan;
+    });
+}
+
+function planMain(pool: ObservedSharedPods, group: Group, allowance: number, time: ReconcileTimer): GroupPlan {
+  const { runtime } = pool;
+  const { observed, split } = group;
+  const policy = autoscalingOf(runtime.spec);
+  if (policy === undefined) {
+    const changes = withMaintenance(observe(observed, time), [], split, time);
+    const { replicas } = observed;
+    return { ...group, changes, replicas, wanted: replicas, lacksReplicas: false, idleSince: new Map() };
+  }
+
+  const plan = autoscale({ ...scalingOf(pool, group, policy), ...mainScaling(pool, group, allowance, time) }, time);
+  const rollout = observeOld({ ...observed, replicas: plan.replicas }, time);
+  return { ...group, ...plan, changes: withMaintenance(plan, rollout.changes, split, time) };
+}
+
+function mainScaling(pool: ObservedSharedPods, group: Group, allowance: number, time: ReconcileTimer) {
+  const { runtime } = pool;
+  const { observed } = group;
+  if (!hasSizes(runtime.spec)) {
+    const isShort = observed.old.length > 0 && rolloutOf(observed).shortage > 0;
+    return { floor: isShort ? runtime.status?.rolloutReplicas : undefined };
+  }
+
+  // Only waiting work sets timers for the age of each Run.
+  const growth = pool.demand.has(templateSize) ? allowedGrowth(observed.current, time) : Number.POSITIVE_INFINITY;
+  const sharing = { ...sharingOf(pool, group, allowance), growthLimit: replicasIn(group) + growth };
+  return { sharing, floor: isSweepDue(runtime, time) ? 1 : 0 };
+}
+
+/** A larger Pod serves one Run at a time, so it starts as soon as a Pod of its own would. */
+function planLarger(pool: ObservedSharedPods, group: Group, allowance: number, time: ReconcileTimer): GroupPlan {
+  const { current } = group.observed;
+  const autoscaling = autoscalingOf(pool.runtime.spec);
+  const policy = { maxReplicas: 0, idleTimeoutMs: 0, ...autoscaling, minReplicas: 0, spareSlots: 0 };
+  const plan = autoscale(
+    { ...scalingOf(pool, group, policy), old: [], sharing: sharingOf(pool, group, allowance) },
+    time,
+  );
+  if (plan.replicas > 0 || replicasIn(group) > 0 || group.split?.cordoned.length)
+    return { ...group, ...plan, changes: withMaintenance(plan, [], group.split, time) };
+
+  const changes: PoolChange[] = current
+    ? [{ kind: "remove", set: current.set, reason: "no Pod of its size is needed" }]
+    : [];
+  return { ...group, ...plan, changes };
+}
+
+function scalingOf(pool: ObservedSharedPods, { size, observed }: Group, policy: Autoscaling): ObservedScaling {
+  const { spec } = pool.runtime;
+  return {
+    ...observed,
+    ...(pool.demand.get(size) ?? { waiting: [], isBinding: false }),
+    policy,
+    capacity: capacityOfSize(size, sizingOf(spec)),
+    keepsFailedJobs: pool.keepsFailedJobs || hasSizes(spec),
+    idleSince: pool.idleSince.get(size) ?? new Map(),
+  };
+}
+
+function sharingOf({ runtime, contenders, nodeOf }: ObservedSharedPods, group: Group, allowance: number): Sharing {
+  const { namespace = "", name } = runtime.metadata;
+  const holder = { namespace, runtime: name, size: group.size, pod: footprintOf(group.template.spec) };
+  return {
+    allowance,
+    isInTheWay: (pod) => contenders.some((contender) => isInTheWayOf(contender, holder, nodeOf(pod))),
+    givesWay: contenders.some((contender) => mustGiveWayTo(contender, holder)),
+  };
+}
+
+const dayMs = 86_400_000;
+const sweepMs = 300_000;
+
+/** Only a Pod can delete the Runtime's expired artifacts, so a pool has one for some minutes of each day. */
+function isSweepDue({ metadata, spec }: Runtime, { now, wakeAt }: ReconcileTimer): boolean {
+  if (spec.artifactStore === undefined || autoscalingOf(spec)?.minReplicas !== 0) return false;
+
+  const ageMs = Math.max(0, now - (parseTime(metadata.creationTimestamp) ?? 0));
+  const dayStart = now - (ageMs % dayMs);
+  wakeAt(dayStart + sweepMs);
+  wakeAt(dayStart + dayMs);
+  return ageMs >= dayMs && now < dayStart + sweepMs;
+}
+
+/** Adjusts the plan for cordoned Pods. If nothing changes, adds a quota retry or the replacement of stuck Pods. */
+function withMaintenance(
+  sizing: Plan,
+  rollout: readonly PoolChange[],
+  split: Split | undefined,
+  time: ReconcileTimer,
+): readonly PoolChange[] {
+  const changes = [...(split ? withCordoned(sizing, split, time) : sizing).changes, ...rollout];
+  if (changes.length > 0) return changes;
+
+  const retries = observeQuota(split?.actual.set, time).changes;
+  return retries.length > 0 ? retries : observeStuckPods(split?.actual, time).changes;
+}

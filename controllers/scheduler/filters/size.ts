@@ -1,0 +1,16 @@
+import { templateSize } from "#api/runtimes/sizes.ts";
+import type { Filter, Verdict } from "../framework.ts";
+
+const otherSize: Verdict = { reason: "NoReadyPods", message: "of another size" };
+
+/**
+ * A Run gets a Pod of its own size, so that a small Run cannot keep a large Pod from being removed. A Run with a bound
+ * workspace has no choice, and may request less than the Run that chose the Pod.
+ */
+export const size: Filter = {
+  name: "size",
+  filter(run, { view }, snapshot) {
+    if (run.exclusive || snapshot.workspace !== undefined) return undefined;
+    return (view?.size ?? templateSize) === snapshot.size ? undefined : otherSize;
+  },
+};
