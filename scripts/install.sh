@@ -10,6 +10,9 @@ Usage: $0 REGISTRY [OPTION...]
 Installs the kruntimes platform, Runtimes for Bash, Python and Node.js, and an artifact store with Helm, and checks them with a
 workflow. If the releases exist, this command upgrades them and keeps their values.
 
+The Runtimes of a first installation scale with demand, up to 64 Pods each, and a job can request 8 CPUs and 32 GiB. To change
+that, or to opt in for an existing release, set the values under autoscaling with --runtimes-values.
+
 A first installation deletes finished runs after 30 days, or when their namespace has 20000 newer objects. To change these limits,
 set retention.maxAge and retention.maxObjects with --platform-values. Artifacts expire after 7 days, so that the store's 10 GiB
 are enough for 700 MiB a day. To change that, set artifacts.artifactRetention and artifacts.size with --runtimes-values.
@@ -116,6 +119,7 @@ existing=$(helm list --namespace "$namespace" --deployed --failed --pending --sh
 if [ -z "$existing" ]; then
   runtimes=(
     --values "$root/charts/kruntimes-runtimes/values-recommended.yaml"
+    --values "$root/charts/kruntimes-runtimes/values-autoscaling.yaml"
     --values "$root/charts/kruntimes-runtimes/values-expiry.yaml"
     "${runtimes[@]}"
   )

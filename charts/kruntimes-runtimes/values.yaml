@@ -97,6 +97,16 @@ test:
 # Keeps Runs that share a Pod from reading or deleting each other's files: `Disabled`, `BestEffort` or `Required`. Empty means `Disabled`.
 confinement: ""
 
+# Lets every Runtime scale with demand, and gives a Run or a job a Pod with the CPU and memory that it requests. A Runtime's own
+# `autoscaling` overrides these values. See docs/operations/autoscaling.md.
+autoscaling:
+  # Turns autoscaling on. Each Runtime's `replicas` becomes its minimum. A Runtime with `replicas: null` is not changed.
+  enabled: false
+  # Maximum number of Pods of each Runtime.
+  maxReplicas: 64
+  # The most that one Run or job can request, on a shared or on an isolated Pod. You can add devices, such as `nvidia.com/gpu: 1`.
+  maxResources: { cpu: 8, memory: 32Gi }
+
 # The Runtimes to create, by name. You can add your own. Every Runtime accepts the values that are listed for `bash`. The
 # chart's file `values-ci.yaml` adds the Runtime `ubuntu-latest` for GitHub workflows (see docs/operations/ci-image.md).
 runtimes:
@@ -122,7 +132,8 @@ runtimes:
     autoscaling: {}
     # Number of Runs that each Pod can execute at the same time.
     runs: 2
-    # Other resources that each Pod offers to Runs and jobs, for example `{ licenses: 1 }`. `memory` defaults to the memory limit.
+    # Other resources that each Pod offers to Runs and jobs, for example `{ licenses: 1 }`. `memory` defaults to the memory limit,
+    # or with `autoscaling.enabled` to the memory request.
     capacity: {}
     # Pods that each serve a single Run or job with `isolation: Pod`, for example `{ warm: 2, max: 20 }`. To let jobs size their
     # Pods, add a ceiling such as `maxResources: { cpu: 8, memory: 32Gi }`.

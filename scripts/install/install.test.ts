@@ -49,6 +49,11 @@ test("an upgrade that passes values-recommended.yaml again, as a GitOps tool doe
   expect(artifacts).not.toHaveProperty("artifactRetention");
 });
 
+test("an upgrade that passes values-recommended.yaml again does not turn on autoscaling", () => {
+  expect(read("charts/kruntimes-runtimes/values-recommended.yaml")).not.toContain("autoscaling");
+  expect(parse(read("charts/kruntimes-runtimes/values.yaml")).autoscaling.enabled).toBe(false);
+});
+
 test("the values of a new release leave the daily space for artifacts that the help text announces", () => {
   const { size } = parse(read("charts/kruntimes-runtimes/values.yaml")).artifacts;
   const { artifactRetention, logBudgetBytes } = parse(read("charts/kruntimes-runtimes/values-expiry.yaml")).artifacts;

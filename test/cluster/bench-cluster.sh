@@ -64,6 +64,7 @@ prepare() {
   install_platform
   # build-images.sh does not build the image of the Runtime node, which no benchmark uses.
   install_release runtimes "$namespace" kruntimes-runtimes --values "$root/charts/kruntimes-runtimes/values-expiry.yaml" \
+    --values "$root/charts/kruntimes-runtimes/values-autoscaling.yaml" \
     --set imageRegistry=localhost,imageTag=test,runtimes.node.enabled=false \
     --set-string "artifacts.included.image.repository=${store%:*},artifacts.included.image.tag=${store##*:}"
   install_argo

@@ -129,3 +129,19 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{- /*
+Adds the release's autoscaling to the values of a Runtime. The defaults are repeated here, because `helm upgrade --reuse-values`
+ignores the values that a chart has gained.
+*/}}
+{{- define "runtimes.applyAutoscaling" }}
+{{- $shared := .root.Values.autoscaling | default dict }}
+{{- $own := .runtime.autoscaling | default dict }}
+{{- $isScaledExternally := and (hasKey .runtime "replicas") (kindIs "invalid" .runtime.replicas) (not $own) }}
+{{- if and $shared.enabled (not $isScaledExternally) }}
+{{- $maxReplicas := max ($shared.maxReplicas | default 64) (.runtime.replicas | default 0) ($own.minReplicas | default 0) }}
+{{- $maxResources := $shared.maxResources | default (dict "cpu" 8 "memory" "32Gi") }}
+{{- $_ := set .runtime "autoscaling" (merge $own (dict "maxReplicas" $maxReplicas "maxResources" (deepCopy $maxResources))) }}
+{{- $_ := set .runtime "isolatedPods" (merge (.runtime.isolatedPods | default dict) (dict "maxResources" (deepCopy $maxResources))) }}
+{{- end }}
+{{- end }}

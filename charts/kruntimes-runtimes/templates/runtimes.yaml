@@ -1,5 +1,7 @@
 {{- range $name, $runtime := .Values.runtimes }}
 {{- if ne $runtime.enabled false }}
+{{- $runtime = deepCopy $runtime }}
+{{- include "runtimes.applyAutoscaling" (dict "root" $ "runtime" $runtime) }}
 ---
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
