@@ -120,6 +120,20 @@ test("a holder that cannot renew stops before another takes over, regardless of 
   await clock.elapse(0);
 });
 
+test("only a process that knows that the holder has exited acquires the lease before it expires", async () => {
+  const { clock, direct, member } = cluster();
+  await direct.create({ metadata: ref, spec: { holderIdentity: "a_1", leaseDurationSeconds: 15 } });
+  const standby = member("b_1", 0, { hasExited: (holder) => holder.startsWith("b_") });
+  const restarted = member("a_2", 0, { hasExited: (holder) => holder.startsWith("a_") });
+
+  void standby.run();
+  await clock.elapse(5000);
+  void restarted.run();
+  await clock.elapse(100);
+
+  expect([standby.held(), restarted.held()]).toEqual([false, true]);
+});
+
 test("a successor waits for the holder's lease duration, even if its own is shorter", async () => {
   const { clock, api, member } = cluster();
   const a = member("a", 0, { leaseDurationMs: 60_000 });

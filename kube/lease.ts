@@ -12,6 +12,8 @@ export interface LeaseOptions extends KubeDeps {
   readonly name: string;
   /** The unique identity of this process. It should include a random part. */
   readonly identity: string;
+  /** Whether a holder is certain to have exited, so that its lease can be acquired before it expires. */
+  readonly hasExited?: (holder: string) => boolean;
   /**
    * How long other processes wait after the last renewal that they observed. Must be whole seconds. Default: 15,000 ms.
    */
@@ -117,7 +119,8 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
     if (lease === undefined) return undefined;
     if (holderOf(lease) === identity) return write(lease);
     if (holding) return "lost";
-    return holderOf(lease) === "" || isExpired(lease) ? write(lease) : undefined;
+    const isFree = holderOf(lease) === "" || options.hasExited?.(holderOf(lease)) || isExpired(lease);
+    return isFree ? write(lease) : undefined;
   }
 
   function isExpired(lease: Lease): boolean {

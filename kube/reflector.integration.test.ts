@@ -9,7 +9,7 @@ import { createController } from "#kube/controller.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { createInformer, type InformerOptions } from "#kube/informer.ts";
 import { done } from "#kube/outcome.ts";
-import { FaultyServer, isList, isWatch, sendStatus } from "#kube/testing/faulty-server.ts";
+import { type Behaviour, FaultyServer, isList, isWatch, sendStatus } from "#kube/testing/faulty-server.ts";
 import { failure } from "#kube/transport.ts";
 import { systemClock } from "#system/clock.ts";
 import { silentLogger } from "#system/silent-logger.ts";
@@ -184,7 +184,7 @@ const losses: Record<string, (context: Setup) => unknown> = {
   },
   "410 as an ERROR event": ({ server }) =>
     server.writeToWatches(`${JSON.stringify({ type: "ERROR", object: failure(410, "Expired", "too old") })}\n`),
-  "a version that the server does not know (restored backup)": ({ server }) => {
+  "a version that the server does not know": ({ server }) => {
     const cause = { reason: "ResourceVersionTooLarge", message: "Too large resource version" };
     const status = failure(504, "Timeout", "Too large resource version", { causes: [cause] });
     server.next(isWatch, ({ response }) => {
@@ -276,6 +276,39 @@ test("a version that was lost during an outage is listed again without another b
   }
 });
 
+const outages: Record<string, Behaviour> = {
+  "resets connections": ({ incoming }) => void incoming.socket.destroy(),
+  "is down behind a load balancer": ({ response }) => void response.writeHead(502).end("Bad Gateway"),
+};
+
+test.each(Object.entries(outages))("a server that %s is retried often, and then listed again", async (_, act) => {
+  const context = await setup();
+  const { server, clock, informer } = context;
+  await context.start();
+  const nextPause = async (failures: number) => {
+    await eventually("the request has failed", () => informer.stats().failures === failures);
+    return (clock.nextDue() ?? 0) - clock.now();
+  };
+
+  const endOutage = server.always(() => true, act);
+  server.resetWatches();
+  for (let failures = 1; failures < 12; failures++) {
+    expect(await nextPause(failures)).toBeLessThanOrEqual(3000);
+    clock.runNext();
+  }
+  await nextPause(12);
+  endOutage();
+  // A server that has just started has not loaded its roles yet.
+  server.next(isList, ({ response }) => sendStatus(response, 403, "Forbidden"));
+  clock.runNext();
+  expect(await nextPause(13)).toBeLessThanOrEqual(600);
+  const lists = server.count("list");
+  clock.runNext();
+
+  await eventually("it watches again", () => informer.stats().watching);
+  expect(server.count("list")).toBe(lists + 1);
+});
+
 test("a server that loses every version is not listed in a hot loop", async () => {
   const context = await setup();
   const { server, clock, informer, stop } = context;
@@ -328,7 +361,7 @@ test("a silent connection is detected, and the missed changes arrive", async () 
   await clock.elapse(59_000);
   expect(informer.size).toBe(0);
   await meanwhile("the missed object is in", () => informer.size === 1);
-  expect(informer.stats()).toMatchObject({ lists: 1, watches: 2 });
+  expect(informer.stats()).toMatchObject({ lists: 2 });
   await eventually("the silent connection is closed", () => server.openWatches === 1);
 });
 

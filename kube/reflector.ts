@@ -1,6 +1,6 @@
 import { type KubeObject, keyOf, type WatchEvent } from "#api/meta.ts";
 import type { ResourceClient } from "#kube/resource.ts";
-import { isGone, StatusError, TransportError } from "#kube/transport.ts";
+import { isGone, SilentStreamError, StatusError, TransportError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Logger, type Random, sleep } from "#system/ports.ts";
 
@@ -57,22 +57,31 @@ const MIN_PAGE_SIZE = 20;
 const LARGE_PAGE_BYTES = 4 * 1024 * 1024;
 const BASE_DELAY_MS = 200;
 const MAX_DELAY_MS = 30_000;
+/** Requests do not load a server that is down, and a longer delay would only prolong the outage. */
+const MAX_OUTAGE_DELAY_MS = 2000;
+/** After this many requests in a row without a response, the server is down. Fewer can be one replica that restarts. */
+const OUTAGE_REQUESTS = 3;
 /** A watch that lasted this long was healthy, even if nothing happened on it. */
 const HEALTHY_MS = 10_000;
 
-/** The store's version is too old for the server (410), or unknown to it, as after restoring a backup. */
+/** The store's version is too old for the server (410), or unknown to it. */
 class VersionLost extends Error {}
 
 /**
  * Keeps a store in sync with a selection of objects. It lists them, and then watches indefinitely from the list's
- * version. After a broken watch, it resumes from the last observed version. It relists only if that version is lost,
- * and the store keeps its contents in the meantime.
+ * version. After a broken watch, it resumes from the last observed version. It relists if that version is lost, and
+ * the store keeps its contents in the meantime.
+ *
+ * It also relists after an outage or a silent watch, because etcd may have been restored from a snapshot. The API
+ * server would then accept a watch from a version that it has not reached yet, and would skip all changes until then.
  */
 export class Reflector<T extends KubeObject> {
   readonly #options: ReflectorOptions<T>;
   readonly #what: string;
   #version: string | undefined;
   #failures = 0;
+  /** Consecutive requests that did not reach the API server. */
+  #unanswered = 0;
   /** Whether the last failure was a lost version, and no watch has made progress since. */
   #justLostVersion = false;
   #pageSize = PAGE_SIZE;
@@ -108,9 +117,11 @@ export class Reflector<T extends KubeObject> {
   }
 
   async #recover(error: unknown, signal: AbortSignal): Promise<void> {
-    this.#failures++;
     this.#stats.failures++;
+    if (this.#unanswered > 0) return this.#awaitServer(error, signal);
+    this.#failures++;
     const { clock, random, logger } = this.#options;
+    if (error instanceof SilentStreamError) this.#version = undefined;
 
     let delayMs = backoff(this.#failures, BASE_DELAY_MS, MAX_DELAY_MS, random);
     if (error instanceof VersionLost) {
@@ -130,6 +141,30 @@ export class Reflector<T extends KubeObject> {
     else logger.warn("cannot list or watch", fields);
 
     if (delayMs > 0) await sleep(clock, delayMs, signal);
+  }
+
+  /** Leaves the ordinary back-off unchanged, because a server that has just started rejects its first requests. */
+  async #awaitServer(error: unknown, signal: AbortSignal): Promise<void> {
+    const { clock, random, logger } = this.#options;
+    const failures = this.#unanswered;
+    if (failures >= OUTAGE_REQUESTS) this.#version = undefined;
+    const delayMs = backoff(failures, BASE_DELAY_MS, MAX_OUTAGE_DELAY_MS, random);
+    // A long outage must not flood the log.
+    if (Number.isInteger(Math.log2(failures)))
+      logger.warn("cannot list or watch", { resource: this.#what, failures, delayMs: Math.round(delayMs), error });
+    await sleep(clock, delayMs, signal);
+  }
+
+  /** Awaits a response, and records whether the API server sent it. */
+  async #response<R>(request: Promise<R>): Promise<R> {
+    try {
+      const response = await request;
+      this.#unanswered = 0;
+      return response;
+    } catch (error) {
+      this.#unanswered = isUnreachable(error) ? this.#unanswered + 1 : 0;
+      throw error;
+    }
   }
 
   /** Reads all pages into the store, and returns the version to watch from. */
@@ -152,7 +187,7 @@ export class Reflector<T extends KubeObject> {
     const keys = new Set<string>();
     for (let token: string | undefined; ; ) {
       let bytes = 0;
-      const page = await client.list({
+      const request = client.list({
         namespace,
         labelSelector,
         fieldSelector,
@@ -163,6 +198,7 @@ export class Reflector<T extends KubeObject> {
           bytes = n;
         },
       });
+      const page = await this.#response(request);
       if (bytes > LARGE_PAGE_BYTES) this.#pageSize = Math.max(MIN_PAGE_SIZE, this.#pageSize >> 1);
       for (const [i, item] of page.items.entries()) {
         // Servers that ignore the limit must not block the event loop.
@@ -204,7 +240,7 @@ export class Reflector<T extends KubeObject> {
 
     try {
       this.#stats.watches++;
-      const stream = await client.watch({
+      const request = client.watch({
         namespace,
         labelSelector,
         fieldSelector,
@@ -213,6 +249,7 @@ export class Reflector<T extends KubeObject> {
         timeoutSeconds: Math.round(300 + 300 * random.next()),
         signal: abortController.signal,
       });
+      const stream = await this.#response(request);
       this.#stats.watching = true;
       for await (const event of stream) {
         if (abortController.signal.aborted) break;
@@ -220,7 +257,7 @@ export class Reflector<T extends KubeObject> {
         this.#apply(event);
       }
       if (signal.aborted) return;
-      if (silent) throw new TransportError(`the watch of ${this.#what} was silent for ${idleMs} ms`);
+      if (silent) throw new SilentStreamError(`the watch of ${this.#what}`, idleMs);
       if (this.#version === from && clock.monotonic() - startedAt < HEALTHY_MS) {
         throw new TransportError(`the watch of ${this.#what} ended immediately`);
       }
@@ -280,7 +317,13 @@ export class Reflector<T extends KubeObject> {
   }
 }
 
-/** Whether the version is too old (410) or unknown to the server, as after its data was restored from a backup. */
+/** Whether nothing responded, or only a load balancer. An overloaded API server specifies when to retry. */
+function isUnreachable(error: unknown): boolean {
+  if (error instanceof StatusError) return [502, 503].includes(error.code) && error.retryAfterMs === undefined;
+  return error instanceof TransportError;
+}
+
+/** Whether the version is too old (410) or unknown to the server. */
 function versionIsLost({ code, status }: StatusError): boolean {
   return code === 410 || (status.details?.causes ?? []).some((cause) => cause.reason === "ResourceVersionTooLarge");
 }

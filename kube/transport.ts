@@ -136,6 +136,13 @@ export class TransportError extends Error {
   override readonly name = "TransportError";
 }
 
+/** An open stream delivered nothing for so long that its connection counts as dead. Open the stream again. */
+export class SilentStreamError extends TransportError {
+  constructor(what: string, ms: number) {
+    super(`${what} was silent for ${ms} ms`);
+  }
+}
+
 /** The peer closed a WebSocket abnormally. */
 export class SocketClosedError extends TransportError {
   /** The RFC 6455 close code. Codes of 4000 and above are defined by the application. */

@@ -55,7 +55,10 @@ export async function runComponent(options: ComponentOptions): Promise<boolean> 
   const access = await componentAccess(options);
   const transport = httpTransport({ ...access, clock, random, logger, userAgent: `kruntimes-${name}` });
   const client = createClient(transport);
-  const identity = `${options.env.POD_NAME ?? "local"}_${random.uuid()}`;
+  const { POD_NAME: pod = "local", POD_UID: podUid } = options.env;
+  // The UID is shortened, because the identity must fit into the 128 characters of an Event's `reportingInstance`.
+  const podPrefix = podUid ? `${pod}_${podUid.slice(0, 8)}_` : `${pod}_`;
+  const identity = podPrefix + random.uuid();
   let state: State = "standby";
   let workMetrics: () => readonly ExposedMetric[] = () => [];
 
@@ -110,6 +113,9 @@ export async function runComponent(options: ComponentOptions): Promise<boolean> 
         namespace: flags.namespace,
         name: `kruntimes-${name}`,
         identity,
+        // A leader exits during an outage of the API server, and cannot release its Lease. The kubelet starts this
+        // process only after the previous process in the same Pod has exited.
+        hasExited: (holder) => Boolean(podUid) && holder.startsWith(podPrefix),
         clock,
         random,
         logger,

@@ -101,6 +101,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   ...clusterSuite("shared-nodes", "controllers/{runtime-pool,scheduler}/**"),
   ...clusterSuite("long-logs", "{runtime,runtime/agent,sdk/typescript}/logs/**", "extension-api/*logs/**"),
   ...clusterSuite("power-failure", ...recovery, "controllers/{runtime-pool,run-recovery}/**", "lib/agent-link/**"),
+  ...clusterSuite("api-outage", ...recovery, "runtime/agent/retry.ts"),
   ...clusterSuite("gvisor", "{runtime,lib/files,controllers/runtime-pool}/**"),
   ...clusterSuite("clients", "{sdk,gateway,extension-api,lib/serving,test/clients}/**"),
   ...clusterSuite("functions", "**/{function,functions}/**", "runtime/agent/{drain.ts,services/**}"),

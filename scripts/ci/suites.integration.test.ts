@@ -24,6 +24,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   "shared-nodes": ["controllers/runtime-pool/autoscale.ts", "controllers/scheduler/explain.ts"],
   "long-logs": ["runtime/agent/logs/log-keeper.ts", "extension-api/logs/service.ts"],
   "power-failure": ["kube/lease.ts", "controllers/runtime-pool/stuck-pods.ts"],
+  "api-outage": ["kube/lease.ts", "kube/reflector.ts", "lib/process/component.ts"],
   gvisor: ["runtime/executor/process.ts", "test/cluster/gvisor.sh"],
   clients: ["sdk/python/src/kruntimes/aio.py", "sdk/typescript/client.ts", "test/clients/scenario.ts"],
   functions: ["controllers/function/plan.ts", "lib/serving/functions/router.ts", "runtime/agent/drain.ts"],
