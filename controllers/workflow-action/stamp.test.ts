@@ -28,3 +28,11 @@ test.each([
     metadata: { uid: "u", labels: { [labels.actor]: actor }, annotations: { [annotations.actor]: actor } },
   });
 });
+
+test("an action without a creator records the authenticated user", () => {
+  const action = { ...stop(), spec: { ...stop().spec, requester: { username: "kim" } } };
+
+  expect(stamp({ metadata }, action)).toMatchObject({
+    metadata: { labels: { [labels.actor]: "kim" }, annotations: { [annotations.actor]: "kim" } },
+  });
+});

@@ -11,7 +11,8 @@ import { jsonEqual } from "#util/json.ts";
  * informational, because the creator of an action can set any actor. Use the cluster's audit log for a trusted record.
  */
 export function stamp(target: { readonly metadata: ObjectMeta }, action: WorkflowAction): object | undefined {
-  const creator = creatorOf(action);
+  // kubectl sets no creator, but admission records its user.
+  const creator = creatorOf(action) ?? action.spec.requester?.username;
   const wanted = {
     labels: { [labels.action]: action.spec.action, [labels.actor]: creator === undefined ? null : labelValue(creator) },
     annotations: { [annotations.actor]: creator ?? null },
