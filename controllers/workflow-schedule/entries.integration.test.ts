@@ -40,6 +40,11 @@ async function createWorkflow(schedule: readonly object[], { workSeconds = 70, c
       await plane.client.of(workflows).patch(metadata, { spec: { on: { schedule: entries } } });
       await plane.elapse(100);
     },
+    /** Does what `kubectl replace --force` does. */
+    async recreate(entries: readonly object[]): Promise<void> {
+      await plane.client.of(workflows).delete(metadata);
+      await plane.create(workflows, { metadata, spec: { on: { schedule: entries }, jobs, inputs: { n: {} } } });
+    },
     /** Advances to that second of the hour, and returns the input, scheduled minute and phase of each run. */
     async runsAt(second: number): Promise<string> {
       await plane.elapse(zero + second * 1000 - plane.clock.now());
@@ -73,6 +78,19 @@ test.each([
   for (const entries of edits) await edit(entries);
   expect(await runsAt(130)).toBe("a1 Running");
   expect(await runsAt(170)).toBe(`a1 Succeeded, ${input}2 Running`);
+});
+
+test.each([
+  ["an edited entry", [at("1,2", "c", forbid)], "a1 Running"],
+  ["an edited entry in another position", [idle, at("2", "c", forbid)], "a1 Running"],
+  ["the same entry and an independent entry", [slow, at("2", "c", forbid)], "a1 Running, c2 Running"],
+])("Forbid waits for the active run after the Workflow is created again with %s", async (_, entries, expected) => {
+  const { start, recreate, runsAt } = await createWorkflow([slow]);
+  await start();
+  await runsAt(70);
+  await recreate(entries);
+  expect(await runsAt(130)).toBe(expected);
+  expect(await runsAt(170)).toMatch(/^a1 Succeeded, .*c2 Running$/);
 });
 
 test.each([

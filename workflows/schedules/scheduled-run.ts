@@ -58,9 +58,23 @@ export const unfinishedRunsSelector = (workflow: string): { labelSelector: strin
   fieldSelector: "status.completionTime=",
 });
 
+/**
+ * Whether a run is from a deleted Workflow of the same name, and no current entry has its ID. The IDs were deleted with
+ * the status, so the run could belong to any entry that was ever edited.
+ */
+function isOrphan({ metadata, status }: Workflow, run: WorkflowRun): boolean {
+  const { [labels.schedule]: index, [labels.backfill]: backfill } = run.metadata.labels ?? {};
+  const createdAt = parseTime(run.metadata.creationTimestamp) ?? Number.POSITIVE_INFINITY;
+  if ((index ?? backfill) === undefined || createdAt > (parseTime(metadata.creationTimestamp) ?? 0)) return false;
+  const id = run.metadata.labels?.[labels.scheduleId] ?? backfill;
+  return id === undefined || !status?.schedules?.some((entry) => entry.id === id);
+}
+
 /** Returns the unfinished runs that a new run has to wait for, if the entry has `Forbid`. */
-export const exclusiveRuns = ({ status }: Entry, runs: readonly WorkflowRun[]): WorkflowRun[] =>
-  runs.filter((run) => !hasEnded(run.status?.phase) && (belongsTo(status, run) || isBackfillOf(status, run)));
+export const exclusiveRuns = ({ workflow, status }: Entry, runs: readonly WorkflowRun[]): WorkflowRun[] =>
+  runs
+    .filter((run) => !hasEnded(run.status?.phase))
+    .filter((run) => belongsTo(status, run) || isBackfillOf(status, run) || isOrphan(workflow, run));
 
 /** Whether a backfill's run has kept the entry from starting a run at `time`. */
 export function hasDelayed({ spec, status }: Entry, time: number, run: WorkflowRun): boolean {
