@@ -48,8 +48,9 @@ const finalReportMs = 20_000;
 export async function main(args: readonly string[], early?: EarlyPort): Promise<void> {
   const flags = parseFlags(args, process.env);
   const logger = createLogger("agent", "info");
-  // While the Pod's log begins with this line, readers know that the node has not removed any records.
-  logger.info("starting");
+  // While the Pod's log begins with this line, readers know that the node has not removed any records. It goes to
+  // stdout with the records, because a local cluster stores stderr in a separate file.
+  createLogger("agent", "info", 1).info("starting");
   const access = apiAccess(process.env);
   const client = createClient(
     httpTransport({

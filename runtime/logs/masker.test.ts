@@ -16,6 +16,21 @@ const cases: Record<string, { secrets: string[]; chunks: string[]; want: string 
   },
   "a secret divided over chunks is masked": { secrets: ["s3cret"], chunks: ["x s", "3c", "ret y"], want: "x *** y" },
   "what only begins like a secret is shown": { secrets: ["s3cret"], chunks: ["s3c", "ow s3"], want: "s3cow s3" },
+  "a secret that is cut off by the end of the stream is masked": {
+    secrets: ["s3cret-token"],
+    chunks: ["key: s3cr", "et-tok"],
+    want: "key: ***",
+  },
+  "a cut-off secret that contains another secret is one mask": {
+    secrets: ["user:pass@host", "pass"],
+    chunks: ["user:pass@ho"],
+    want: "***",
+  },
+  "most of a secret at the end of a line is masked": {
+    secrets: ["s3cret-token-value"],
+    chunks: ["s3cret-token", "\ns3cret\n"],
+    want: "***\ns3cret\n",
+  },
   "the longer of two secrets wins": { secrets: ["abc", "abcdef"], chunks: ["abcdef abc"], want: "*** ***" },
   "a longer secret that does not come is still the shorter one": {
     secrets: ["abc", "abcdef"],
@@ -59,6 +74,11 @@ test("the possible start of a secret is held back until it is resolved", () => {
   const masker = new Masker(secretPatterns(["secret"]));
   expect(Buffer.from(masker.push(Buffer.from("x sec"))).toString()).toBe("x ");
   expect(Buffer.from(masker.push(Buffer.from("tion"))).toString()).toBe("section");
+});
+
+test("a complete text keeps the beginning of a secret", () => {
+  const text = Buffer.from("postgres://db\npostgres");
+  expect(Masker.maskText(secretPatterns(["postgres://db/app"]), text, false)).toEqual(text);
 });
 
 test("binary secrets are masked", () => {

@@ -46,6 +46,7 @@ export class Masker {
   #held: Buffer = Buffer.alloc(0);
   /** The number of held bytes that belong to a secret whose mask is already written. */
   #masked = 0;
+  #mayBeCutOff = true;
 
   /**
    * @param patterns the patterns, or a function that returns a new array whenever they have changed
@@ -60,6 +61,13 @@ export class Masker {
     this.#indexed = this.#currentPatterns();
     this.#patterns = new PatternIndex(this.#indexed);
     this.#onMask = onMask;
+  }
+
+  /** @param mayBeCutOff false masks only whole secrets, so that a complete text is not changed needlessly */
+  static maskText(patterns: readonly Buffer[], text: Uint8Array, mayBeCutOff: boolean): Buffer {
+    const masker = new Masker(patterns);
+    masker.#mayBeCutOff = mayBeCutOff;
+    return Buffer.concat([masker.push(text), masker.end()]);
   }
 
   /** Bytes that may be the beginning of a secret. */
@@ -86,17 +94,22 @@ export class Masker {
     return this.#emit(data, this.#patterns.openFrom(data));
   }
 
-  /** Returns the remaining bytes at the end of the stream. */
+  /**
+   * Returns the remaining bytes at the end of the stream. The beginning of a secret is masked too, because the program
+   * may have been terminated while it printed the secret.
+   */
   end(): Uint8Array {
     this.#refresh();
-    return this.#emit(this.#held, this.#held.length);
+    const end = this.#held.length;
+    const start = this.#mayBeCutOff ? this.#patterns.openFrom(this.#held) : end;
+    return this.#emit(this.#held, end, end - start >= minSecretBytes ? { start, end } : undefined);
   }
 
-  #emit(data: Buffer, until: number): Uint8Array {
+  #emit(data: Buffer, until: number, cutOff?: Span): Uint8Array {
     const parts: Uint8Array[] = [];
     let at = 0;
     let masked = this.#masked - until;
-    for (const { start, end } of this.#spans(data)) {
+    for (const { start, end } of this.#spans(data, cutOff)) {
       if (start >= until) break;
       parts.push(data.subarray(at, start));
       this.#emitted += start - at;
@@ -117,9 +130,11 @@ export class Masker {
   }
 
   /** Returns the spans of all secrets in order, with overlapping spans merged. */
-  #spans(data: Buffer): Span[] {
+  #spans(data: Buffer, cutOff: Span | undefined): Span[] {
     const found: Span[] = this.#masked > 0 ? [{ start: 0, end: this.#masked }] : [];
-    this.#patterns.find(data, (start, end) => found.push({ start, end }));
+    if (cutOff !== undefined) found.push(cutOff);
+    // The step runner ends the last line of a terminated program, and then prints its own messages.
+    this.#patterns.find(data, (start, end) => found.push({ start, end }), this.#mayBeCutOff);
     found.sort((a, b) => a.start - b.start || b.end - a.end);
     const joined: Span[] = [];
     for (const span of found) {

@@ -5,6 +5,18 @@ export const minPatternBytes = 3;
 const startOf = (data: Buffer, at: number) =>
   ((data[at] as number) << 16) | ((data[at + 1] as number) << 8) | (data[at + 2] as number);
 
+/** Shorter beginnings of a pattern also end ordinary lines. */
+const minCutOffBytes = 8;
+const newline = 0x0a;
+
+/** Returns the end of the line, if the line consists of more than half of the pattern from `at` on. */
+function cutOffEnd(pattern: Buffer, data: Buffer, at: number): number | undefined {
+  let length = 0;
+  while (length < pattern.length && data[at + length] === pattern[length]) length++;
+  const isMost = length >= minCutOffBytes && 2 * length > pattern.length;
+  return isMost && data[at + length] === newline ? at + length : undefined;
+}
+
 /**
  * Indexes patterns by their first bytes, so that search time does not grow with their number. One Secret, such as a
  * certificate bundle, can have thousands of lines.
@@ -29,8 +41,12 @@ export class PatternIndex {
     }
   }
 
-  /** Calls `onFound` for every occurrence of a pattern in the data, in order of their start. */
-  find(data: Buffer, onFound: (start: number, end: number) => void): void {
+  /**
+   * Calls `onFound` for every occurrence of a pattern in the data, in order of their start.
+   *
+   * @param findsCutOff also finds most of a pattern at the end of a line
+   */
+  find(data: Buffer, onFound: (start: number, end: number) => void, findsCutOff = false): void {
     const first = this.#firstBytes;
     const last = data.length - minPatternBytes;
     // This is the hot loop, so it makes no calls for a byte that starts no pattern.
@@ -41,6 +57,10 @@ export class PatternIndex {
       for (const pattern of candidates) {
         const end = at + pattern.length;
         if (end <= data.length && pattern.compare(data, at, end) === 0) onFound(at, end);
+        else if (findsCutOff) {
+          const cutEnd = cutOffEnd(pattern, data, at);
+          if (cutEnd !== undefined) onFound(at, cutEnd);
+        }
       }
     }
   }

@@ -93,11 +93,11 @@ test("a secret is masked in records and in the tail, even across a flush", async
   expect(log.stderrTail()).toBe("password ***!");
 });
 
-test("output held back as a possible secret is emitted at the end", async () => {
+test("the beginning of a secret is masked if the output ends in it", async () => {
   const { log, sink } = setup({ secrets: ["hunter2"] });
   await log.write("stdout", bytes("hunt"));
   await log.end();
-  expect(sink.records).toMatchObject([{ message: "hunt", partial: true }, { last: true }]);
+  expect(sink.records).toMatchObject([{ message: "***", partial: true }, { last: true }]);
 });
 
 test("a flood of empty lines also counts against the limits", async () => {

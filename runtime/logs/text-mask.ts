@@ -6,16 +6,13 @@ import { Masker, minSecretBytes, secretPatterns } from "./masker.ts";
 export type TextMask = (text: string) => string;
 
 /** Masks the values of Secrets as logs do, and also in their escaped forms. */
-export function textMask(secrets: readonly string[]): TextMask {
+export function textMask(secrets: readonly string[], { mayBeCutOff = false } = {}): TextMask {
   const lines = secrets.flatMap((secret) => secret.split(/\r?\n/));
   const patterns = secretPatterns(
     lines.filter((line) => Buffer.byteLength(line) >= minSecretBytes).flatMap(spellingsOf),
   );
   if (patterns.length === 0) return (text) => text;
-  return (text) => {
-    const masker = new Masker(patterns);
-    return Buffer.concat([masker.push(Buffer.from(text)), masker.end()]).toString();
-  };
+  return (text) => Masker.maskText(patterns, Buffer.from(text), mayBeCutOff).toString();
 }
 
 /** Returns a logger that masks its strings and errors. */

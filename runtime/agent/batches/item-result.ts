@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
-import type { TextMask } from "#runtime/logs/text-mask.ts";
+import { type TextMask, textMask } from "#runtime/logs/text-mask.ts";
 import { JsonDepthError, jsonProblem, parseJson } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import type { Item } from "./item-list.ts";
@@ -68,14 +68,18 @@ export function textOf(printed: ItemOutput | undefined, { secrets, mask }: Secre
 
 export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number, masking: Secrets): string {
   const masked = new Set<MaskedField>();
-  const maskIn = (field: MaskedField) => (text: string) => {
-    const maskedText = masking.mask(text);
-    // Masking encodes the text as UTF-8, which replaces lone surrogates even if it finds no Secret.
-    if (maskedText === text || maskedText === text.toWellFormed()) return text;
-    masked.add(field);
-    return maskedText;
-  };
+  const maskIn =
+    (field: MaskedField, mask = masking.mask) =>
+    (text: string) => {
+      const maskedText = mask(text);
+      // Masking encodes the text as UTF-8, which replaces lone surrogates even if it finds no Secret.
+      if (maskedText === text || maskedText === text.toWellFormed()) return text;
+      masked.add(field);
+      return maskedText;
+    };
   const { secrets } = masking;
+  // A failed item may have been terminated while it printed a Secret.
+  const outputMask = end.error === undefined ? masking.mask : textMask(secrets, { mayBeCutOff: true });
   const { input, exitCode, outputs, files, error, json } = end;
   const maskString = (string: string) => JSON.stringify(maskIn("value")(JSON.parse(string)));
   const value = secrets.length === 0 ? json : json?.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, maskString);
@@ -84,8 +88,8 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
     input,
     exitCode,
     outputs: outputs && Object.fromEntries(Object.entries(outputs).map((entry) => entry.map(maskIn("outputs")))),
-    stdout: textOf(end.stdout, { secrets, mask: maskIn("stdout") }) || undefined,
-    stderr: textOf(end.stderr, { secrets, mask: maskIn("stderr") }) || undefined,
+    stdout: textOf(end.stdout, { secrets, mask: maskIn("stdout", outputMask) }) || undefined,
+    stderr: textOf(end.stderr, { secrets, mask: maskIn("stderr", outputMask) }) || undefined,
     truncated: end.stdout?.isTruncated || end.stderr?.isTruncated || undefined,
     invalidUtf8: hasInvalidUtf8(end.stdout) || undefined,
     files,

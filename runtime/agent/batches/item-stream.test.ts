@@ -41,3 +41,13 @@ test("a result has no part of a Secret, even if the output was cut in the middle
     truncated: true,
   });
 });
+
+test("the output of a terminated item does not end in part of a Secret", () => {
+  const masking = { secrets: ["correct-horse"], mask: (text: string) => text };
+  const error = { reason: "Timeout" as const, message: "too slow" };
+  const end = { stdout: { bytes: "key: correct-ho", isTruncated: false }, error };
+
+  const line = resultLine({ index: 0, line: "0", isJson: true }, end, 1, masking);
+
+  expect(JSON.parse(line)).toMatchObject({ stdout: "key: ***", masked: ["stdout"] });
+});
