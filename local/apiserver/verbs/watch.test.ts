@@ -171,8 +171,21 @@ test("history is bounded", async () => {
   ]);
 });
 
-test("a future version is rejected with a retry delay", async () => {
-  const error = await rejectionOf(start().open({ resourceVersion: "999999" }));
+test("a watch from a future version skips all changes and bookmarks until that version", async () => {
+  const { api, open, clock } = start();
+  const { metadata } = await api.create(widget("a"));
+  const resourceVersion = String(Number(metadata.resourceVersion) + 2);
+  const events = await open({ resourceVersion, allowWatchBookmarks: "true" });
+
+  await clock.advance(60_000);
+  for (const name of ["b", "c", "d"]) await api.create(widget(name));
+
+  expect(await drain(events)).toEqual([expect.stringMatching(/^ADDED d/)]);
+});
+
+test("a streamed list of a future version is rejected with a retry delay", async () => {
+  const query = { resourceVersion: "999999", sendInitialEvents: "true", resourceVersionMatch: "NotOlderThan" };
+  const error = await rejectionOf(start().open(query));
   expect(error.status).toMatchObject({
     code: 504,
     reason: "Timeout",

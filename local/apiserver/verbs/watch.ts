@@ -40,7 +40,13 @@ export function watch(
 
   let release = (): void => undefined;
   const queue = new EventQueue(context.watchBuffer, () => release());
-  const deliver = (event: ServerEvent): void => route(event, queue);
+  // Like Kubernetes, accept a future version, as after a restore of etcd, and send nothing until it is passed.
+  const future = from.revision !== undefined && from.revision > current ? from.revision : undefined;
+  const isSkipped = (event: ServerEvent): boolean =>
+    future !== undefined && event.type !== "ERROR" && Number(event.object.metadata.resourceVersion) <= future;
+  const deliver = (event: ServerEvent): void => {
+    if (!isSkipped(event)) route(event, queue);
+  };
   const subscription: Subscription = {
     resource: kind.resource,
     namespace: kind.namespaced ? request.target.namespace : "",
@@ -50,7 +56,8 @@ export function watch(
     bookmark: (revision) => bookmark(revision),
   };
 
-  const history = from.revision === undefined ? [] : context.storage.changes(kind.resource, from.revision);
+  const history =
+    from.revision === undefined || future !== undefined ? [] : context.storage.changes(kind.resource, from.revision);
   if (history === undefined) {
     const oldest = `too old resource version: ${from.revision} (${current})`;
     queue.fail(failure(410, "Expired", oldest));
@@ -129,7 +136,7 @@ function startOf(query: VerbRequest["query"], current: number): Start {
     };
   }
   const revision = readVersion(version);
-  if (revision > current) throw versionTooLarge(revision, current);
+  if (streamsList && revision > current) throw versionTooLarge(revision, current);
   return streamsList
     ? { revision: undefined, initial: true, announceEnd: isTrue(query.allowWatchBookmarks) }
     : { revision, initial: false, announceEnd: false };
