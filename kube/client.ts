@@ -4,6 +4,7 @@ import { apiVersionOf, controllerRevisions } from "#kube/builtin.ts";
 import { withJobDetails } from "#kube/job-details.ts";
 import type { Client, ListOptions, ResourceClient, ResourceType } from "#kube/resource.ts";
 import { pathOf } from "#kube/resource.ts";
+import { userWatchSeconds, watchSilenceMs } from "#kube/silence.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
 import { withoutUndefined } from "#util/json.ts";
 
@@ -17,10 +18,21 @@ export function createClient(transport: Transport): Client {
 
 /**
  * Creates a client for krt or the SDK. A user may lack the permission to read the pages of a large WorkflowRun, and
- * such a run must not break the user's lists and watches.
+ * such a run must not break the user's lists and watches. Watches that the caller renews are kept short, so that a dead
+ * connection is detected soon.
  */
 export function createUserClient(transport: Transport, onWarning: (text: string) => void = () => {}): Client {
-  return loadingClient(transport, onWarning);
+  const client = loadingClient(transport, onWarning);
+  return { transport, of: (resource) => withShortWatches(client.of(resource)) };
+}
+
+function withShortWatches<T extends KubeObject>(client: ResourceClient<T>): ResourceClient<T> {
+  return {
+    ...client,
+    watch({ timeoutSeconds, ...options } = {}) {
+      return client.watch({ ...options, timeoutSeconds: timeoutSeconds && Math.min(timeoutSeconds, userWatchSeconds) });
+    },
+  };
 }
 
 function loadingClient(transport: Transport, onSummary?: (warning: string) => void): Client {
@@ -93,7 +105,7 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
           allowWatchBookmarks: "true",
           timeoutSeconds: options.timeoutSeconds === undefined ? undefined : String(options.timeoutSeconds),
         },
-        ...withoutUndefined({ signal: options.signal }),
+        ...withoutUndefined({ signal: options.signal, silenceMs: watchSilenceMs(options.timeoutSeconds) }),
       }),
 
     create: (object, options = {}) =>

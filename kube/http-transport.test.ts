@@ -4,11 +4,18 @@ import { createServer, type Server } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { type ConfigMap, configMaps, leases } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient, createUserClient } from "#kube/client.ts";
 import { type HttpTransportOptions, httpTransport } from "#kube/http-transport.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { FaultyServer, isWatch, sendJson, sendStatus } from "#kube/testing/faulty-server.ts";
-import { isConflict, isNotFound, StatusError, type Transport, TransportError } from "#kube/transport.ts";
+import {
+  isConflict,
+  isNotFound,
+  SilentStreamError,
+  StatusError,
+  type Transport,
+  TransportError,
+} from "#kube/transport.ts";
 import { systemClock } from "#system/clock.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { eventually } from "#system/testing/eventually.ts";
@@ -541,4 +548,26 @@ test("a connection that is accepted and never completes the TLS handshake ends a
   const { port } = silentServer.address() as import("node:net").AddressInfo;
   const call = connect(`https://127.0.0.1:${port}`).request({ method: "GET", path, timeoutMs: 50 });
   await expect(call).rejects.toThrow("no response within 50 ms");
+});
+
+test("a silent stream fails while its reader waits, and later calls use new connections", async () => {
+  const server = await faultyServer();
+  const clock = new VirtualClock();
+  const maps = createUserClient(connect(server.url, { clock })).of(configMaps);
+  const events = (await maps.watch({ namespace: "ns", timeoutSeconds: 300 }))[Symbol.asyncIterator]();
+  expect(server.received.at(-1)?.request.query?.timeoutSeconds).toBe("30");
+  await maps.create(map("a"));
+  // A slow reader is not a silent server.
+  await clock.advance(100_000);
+  expect((await events.next()).value).toMatchObject({ type: "ADDED" });
+  const { connections } = server;
+
+  const failure = events.next().catch((error: unknown) => error);
+  await eventually("the reader waits", () => clock.pending > 0);
+  await clock.advance(45_000);
+
+  expect(await failure).toBeInstanceOf(SilentStreamError);
+  await eventually("the watch is closed", () => server.openWatches === 0);
+  await maps.list({ namespace: "ns" });
+  expect(server.connections).toBe(connections + 1);
 });

@@ -4,6 +4,7 @@ import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
 import { throughProxy } from "#kube/proxy.ts";
+import { withSilenceLimit } from "#kube/silence.ts";
 import { type StreamedResponse, streamedResponse } from "#kube/streamed-response.ts";
 import type { TlsMaterial } from "#kube/transport.ts";
 import {
@@ -120,7 +121,8 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     lastTls = tls;
     const identity = JSON.stringify(tls);
     if (pools?.tls === identity) return pools;
-    const old = pools;
+    if (pools !== undefined) logger.info("TLS material changed; new connections use it");
+    retirePools();
     const connect = { ...withoutUndefined(tls), timeout: 10_000, keepAlive: true, keepAliveInitialDelay: 30_000 };
     const createPool = (connections: number | null) =>
       new Pool(server.origin, {
@@ -139,11 +141,14 @@ export function httpTransport(options: HttpTransportOptions): Transport {
       streams: createPool(null),
       leases: createPool(2),
     };
-    if (old !== undefined) {
-      logger.info("TLS material changed; new connections use it");
-      for (const pool of [old.calls, old.streams, old.leases]) pool.close().catch(() => {});
-    }
     return pools;
+  }
+
+  /** Makes later calls open new connections. Calls in progress finish first. */
+  function retirePools(): void {
+    if (pools === undefined) return;
+    for (const pool of [pools.calls, pools.streams, pools.leases]) pool.close().catch(() => {});
+    pools = undefined;
   }
 
   /** Returns the most recently read credentials, unless it is time to read them again. */
@@ -221,7 +226,14 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         streamedResponse(streams, dispatchOptions, signal, { clock, gatherMs: request.gatherMs }),
       );
       limit.open();
-      return untilStopped(limit, read(body));
+      const { silenceMs: ms } = request;
+      const onSilence = () => {
+        void body[Symbol.asyncIterator]().return?.();
+        // The idle connections have probably died too, and each of them would cost a call its whole timeout.
+        retirePools();
+      };
+      const chunks = ms === undefined ? body : withSilenceLimit(body, { clock, ms, what: limit.what, onSilence });
+      return untilStopped(limit, read(chunks));
     } catch (error) {
       limit.release();
       throw asTransportError(limit, error);

@@ -26,6 +26,11 @@ export interface ApiRequest {
    * buffering.
    */
   readonly gatherMs?: number;
+  /**
+   * For a stream over HTTP: how long the reader waits for the next byte before it gets a {@link SilentStreamError}, in
+   * milliseconds. Default: no limit.
+   */
+  readonly silenceMs?: number | undefined;
   /** Whether to discard the warnings in the response. */
   readonly ignoreWarnings?: boolean;
   /** Called with the size of the response body in bytes. In-process transports do not call it. */
@@ -88,6 +93,8 @@ export interface MessageSocket {
    * connection breaks.
    */
   messages(): AsyncIterable<Buffer>;
+  /** Resolves when the peer responds to a ping. It stays pending if the connection is dead or closed. */
+  ping?(): Promise<void>;
   /** @param code an RFC 6455 close code. Defaults to a normal closure. */
   close(code?: number, reason?: string): void;
 }

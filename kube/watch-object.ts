@@ -1,5 +1,6 @@
 import type { KubeObject, WatchEvent } from "#api/meta.ts";
 import type { Client, ObjectRef, ResourceType } from "#kube/resource.ts";
+import { userWatchSeconds } from "#kube/silence.ts";
 import { isGone, isTransient, StatusError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
@@ -25,7 +26,8 @@ export interface WatchObjectOptions<T> {
 }
 
 /**
- * Watches one object until a condition holds. The watch resumes after broken connections and server restarts.
+ * Watches one object until a condition holds. The watch resumes after broken or silent connections and server
+ * restarts.
  *
  * @returns the object, or undefined if the signal was aborted first
  * @throws DeletedError if the object is deleted or replaced; StatusError if the request is rejected
@@ -37,7 +39,13 @@ export async function watchObject<T extends KubeObject>(
   { client, clock, random }: { readonly client: Client; readonly clock: Clock; readonly random: Random },
 ): Promise<T | undefined> {
   const kind = client.of(resource);
-  const { onChange, until, signal } = options;
+  const { until, signal } = options;
+  let reportedVersion: string | undefined;
+  const isNew = ({ metadata }: T) => reportedVersion === undefined || reportedVersion !== metadata.resourceVersion;
+  const onChange = (object: T) => {
+    reportedVersion = object.metadata.resourceVersion;
+    options.onChange?.(object);
+  };
   const description = `${resource.kind} ${ref.name}`;
   let uid: string | undefined;
   let failures = 0;
@@ -48,16 +56,17 @@ export async function watchObject<T extends KubeObject>(
       const first = await kind.get(ref, signal);
       uid ??= first.metadata.uid;
       if (first.metadata.uid !== uid) throw new DeletedError(`${description} was replaced by another one`);
-      onChange?.(first);
+      if (isNew(first)) onChange(first);
       if (until(first)) return first;
       const events = await kind.watch({
         namespace: ref.namespace,
         fieldSelector: `metadata.name=${ref.name}`,
         resourceVersion: first.metadata.resourceVersion,
+        timeoutSeconds: userWatchSeconds,
         signal,
       });
       opened = clock.monotonic();
-      const match = await firstMatch(events, description, options);
+      const match = await firstMatch(events, description, { onChange, until });
       if (match !== undefined) return match;
     } catch (error) {
       if (signal?.aborted) return undefined;

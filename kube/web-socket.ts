@@ -140,6 +140,10 @@ class OpenSocket implements MessageSocket {
     }
   }
 
+  ping(): Promise<void> {
+    return new Promise((resolve) => this.#socket.once("pong", () => resolve()).ping());
+  }
+
   close(code?: number, reason?: string): void {
     // A paused socket would never receive the reply to its close frame.
     if (this.#socket.isPaused) this.#socket.resume();

@@ -1,3 +1,4 @@
+import { SilentStreamError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
 import { type BasePorts, type Cancel, sleep } from "#system/ports.ts";
 import { PodGoneError, type PodId } from "../logs/ports.ts";
@@ -173,6 +174,7 @@ export class LiveLog {
       } catch (error) {
         if (signal.aborted) return;
         if (error instanceof PodGoneError) return this.#end("broken");
+        if (error instanceof Error && error.cause instanceof SilentStreamError) failures = 0;
         this.#deps.logger.debug("the log stream of a Pod broke", { pod: this.#name, error });
       }
       stream = undefined;

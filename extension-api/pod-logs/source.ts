@@ -25,6 +25,9 @@ export interface StoredRange {
 /** How long a node may take to start responding, in milliseconds. */
 const responseTimeoutMs = 10_000;
 
+/** A silent stream may be dead, so it is reopened after this many milliseconds. The node then scans the log again. */
+const silenceMs = 60_000;
+
 /**
  * The batching delay in milliseconds. A chunk of a busy log fills in this time at 13 MB/s, and it is a fifth of the 50
  * ms that a line may take to reach its reader.
@@ -65,6 +68,7 @@ export async function openStored(
       accept: "*/*",
       timeoutMs: responseTimeoutMs,
       gatherMs,
+      silenceMs,
       signal,
     });
     return withStreamErrors(bytes, name);

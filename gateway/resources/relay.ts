@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import type { FastifyReply } from "fastify";
+import { watchSilenceMs } from "#kube/silence.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { disconnectSignal, type TaskRouteDeps } from "../tasks/routes.ts";
 
@@ -22,7 +23,9 @@ export async function relay(
   if (transport.streamBytes === undefined) throw new Error("the gateway needs an HTTP connection to the API server");
   const isWatch = request.query?.watch === "true";
   const signal = isWatch ? AbortSignal.any([disconnectSignal(reply), shutdownSignal]) : disconnectSignal(reply);
-  const chunks = await transport.streamBytes({ ...request, signal });
+  // The empty lines would otherwise hide a dead connection to the API server from the caller.
+  const silenceMs = watchSilenceMs(Number(request.query?.timeoutSeconds));
+  const chunks = await transport.streamBytes({ ...request, signal, silenceMs });
   reply.hijack();
   const { raw } = reply;
   raw.writeHead(200, { "content-type": "application/json", "cache-control": "no-store" });

@@ -6,9 +6,10 @@ from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Thread
 
+import httpx
 import pytest
 
-from kruntimes import Cluster, StatusError
+from kruntimes import Cluster, StatusError, sync_logs
 from kruntimes.endpoints import Endpoints, Server
 
 Response = tuple[int, dict[str, str], str]
@@ -27,6 +28,8 @@ def serving(*responses: Response) -> Iterator[tuple[Cluster, list[str]]]:
                 self.send_header(*header)
             self.end_headers()
             self.wfile.write(body.encode())
+            if "stays-open" in headers:
+                self.rfile.read()
 
         do_POST = do_GET
 
@@ -78,6 +81,13 @@ def test_a_log_goes_on_where_it_was_sent_away_or_broke() -> None:
     with serving((200, {}, record("a") + sent_away(429)), (503, {}, ""), broken, (200, {}, record("c"))) as (cluster, paths):
         assert [line.message for line in cluster.logs("a")] == ["a", "b", "c"]
     assert [path.split("cursor=")[1] for path in paths] == ["start", "a", "a", "b"]
+
+
+def test_a_silent_log_is_reopened_at_its_cursor(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sync_logs, "IDLE_TIMEOUT", httpx.Timeout(10, read=0.5))
+    with serving((200, {"stays-open": "1"}, record("a")), (200, {}, record("b"))) as (cluster, paths):
+        assert [line.message for line in cluster.task_logs("a")] == ["a", "b"]
+    assert [path.split("cursor=")[1] for path in paths] == ["start", "a"]
 
 
 @pytest.mark.parametrize("response", [(200, {}, record("a") + sent_away(403)), (503, {}, "")])

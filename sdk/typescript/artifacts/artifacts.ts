@@ -4,6 +4,7 @@ import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { readAll } from "#files/bytes.ts";
 import { statusError } from "#kube/http-status.ts";
 import type { Client } from "#kube/resource.ts";
+import { unlessSilent, withSilenceLimit } from "#kube/silence.ts";
 import { isTransient, StatusError, TransportError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
@@ -60,6 +61,9 @@ const maxEmptyAttempts = 8;
 /** The initial and maximum delay between retries, in milliseconds. The delay doubles each time. */
 const initialBackoffMs = 200;
 const maxBackoffMs = 5000;
+
+/** A download that receives nothing for this many milliseconds resumes on a new connection. */
+const silenceMs = 120_000;
 
 export function createArtifacts(deps: ArtifactsDeps): Artifacts {
   return {
@@ -155,7 +159,9 @@ async function open(
     const pod = readers.pods[tries % readers.pods.length] ?? "";
     try {
       const connection = await forwardPort(client.transport, { namespace, name: pod }, podPorts.artifacts, signal);
-      return { pod, response: await getOver(connection, path, headers, signal) };
+      const limit = { clock, ms: silenceMs, what: `Pod ${pod}`, onSilence: () => void connection.destroy() };
+      const response = await unlessSilent(getOver(connection, path, headers, signal), limit);
+      return { pod, response: { ...response, body: withSilenceLimit(response.body, limit) } };
     } catch (error) {
       // Only an attempt shows whether a RuntimeClass supports port forwarding.
       if (readers.mayBeSandboxed && error instanceof TransportError && !signal?.aborted) return request(true);

@@ -1,5 +1,5 @@
 import type { LogGroup, LogItem, LogSnapshot } from "#api/logs/api.ts";
-import { isTransient, StatusError } from "#kube/transport.ts";
+import { isTransient, SilentStreamError, StatusError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
 
@@ -56,11 +56,21 @@ export async function* followFrom(
       return;
     } catch (error) {
       if (signal?.aborted) return;
+      if (error instanceof SilentStreamError) {
+        // The Run is probably just quiet. Otherwise, the next request fails.
+        failures = 0;
+        lastReceivedAt = clock.monotonic();
+        continue;
+      }
       if (!isTransient(error) || clock.monotonic() - lastReceivedAt > reconnectTimeoutMs) throw error;
-      const retryAfterMs = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
       failures++;
       if (failures === 2 && error instanceof Error) deps.onRepeatedFailure?.(error);
-      await sleep(clock, Math.max(retryAfterMs, backoff(failures, initialBackoffMs, maxBackoffMs, random)), signal);
+      await sleep(clock, retryDelayMs(error, failures, random), signal);
     }
   }
+}
+
+function retryDelayMs(error: unknown, failures: number, random: Random): number {
+  const retryAfterMs = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
+  return Math.max(retryAfterMs, backoff(failures, initialBackoffMs, maxBackoffMs, random));
 }

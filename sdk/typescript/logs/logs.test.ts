@@ -6,13 +6,15 @@ import { type HttpListener, listen } from "#apiserver/http/listener.ts";
 import { type HttpRequest, type HttpResponse, jsonResponse, statusResponse } from "#apiserver/http/message.ts";
 import { createLogRoute } from "#extension-api/logs/route.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { failure, StatusError, type Transport } from "#kube/transport.ts";
+import { failure, SilentStreamError, StatusError, type Transport } from "#kube/transport.ts";
 import { systemClock } from "#system/adapters.ts";
 import type { Clock } from "#system/ports.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
+import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { LogFixture, namespace } from "#test/support/log-fixture.ts";
 import { timestamp } from "#util/time.ts";
+import { followFrom } from "./follow.ts";
 import { createLogs, fromStart, type LogItem, type RunLogOptions } from "./logs.ts";
 
 let listener: HttpListener | undefined;
@@ -234,4 +236,24 @@ test("a caller that leaves ends the stream on both client and server", async () 
   await allMessages;
   await expect.poll(() => fixture.observers).toBe(0);
   expect(fixture.pod("p1").open).toBe(0);
+});
+
+test("a quiet log is reopened at its cursor for as long as it stays quiet, without a warning", async () => {
+  const clock = new VirtualClock();
+  const cursors: string[] = [];
+  async function* stream(): AsyncGenerator<LogItem> {
+    await clock.advance(45_000);
+    if (cursors.length < 10) throw new SilentStreamError("the log", 45_000);
+    yield { attempt: 1, time: timestamp(clock.now()), stream: "stdout", message: "late" };
+  }
+  const open = async (cursor: string) => {
+    cursors.push(cursor);
+    return stream();
+  };
+  const deps = { clock, random: seededRandom(1), itemsIn: () => [], onRepeatedFailure: () => expect.unreachable() };
+
+  const batches = await Array.fromAsync(followFrom({ items: [], cursor: "c" }, open, deps, undefined));
+
+  expect(batches).toMatchObject([[{ message: "late" }]]);
+  expect(cursors).toEqual(Array(10).fill("c"));
 });

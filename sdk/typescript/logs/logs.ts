@@ -71,6 +71,9 @@ export interface LogsDeps extends FollowDeps {
 /** How long to wait for the rest of the data that the service sent together, in milliseconds. */
 const gatherMs = 5;
 
+/** A quiet Run cannot be distinguished from a dead connection, so a stream is reopened after this many milliseconds. */
+const silenceMs = 45_000;
+
 export function createLogs(deps: LogsDeps): Logs {
   return {
     getLogs(namespace, name, options = {}) {
@@ -86,6 +89,7 @@ export function createLogs(deps: LogsDeps): Logs {
           deps.transport.stream<LogItem | LogGroup>({
             ...requestOf(path, { ...options, cursor }, signal, groupedStreamType),
             gatherMs,
+            silenceMs,
           });
         const { cursor, follow } = options;
         if (follow && cursor !== undefined) {

@@ -16,6 +16,7 @@ let connection: SessionConnection;
 let rejection: Error | undefined;
 let endReason: string | undefined;
 let tries: number;
+let answersPings: boolean;
 let dropConnection: (reason?: Error) => void;
 
 beforeEach(async () => {
@@ -23,18 +24,20 @@ beforeEach(async () => {
   rejection = undefined;
   endReason = undefined;
   tries = 0;
+  answersPings = true;
   const session = await fixture.open();
   const socket = (from: PassThrough, to: PassThrough): MessageSocket => ({
     protocol: "",
     messages: () => from,
     send: async (bytes) => void to.write(bytes),
+    ping: () => (answersPings ? Promise.resolve() : new Promise(() => {})),
     close: () => void to.end(),
   });
   connection = new SessionConnection({
     clock: fixture.clock,
     random: seededRandom(1),
     getEndReason: async () => endReason,
-    async open() {
+    async open(signal) {
       // A client that retried without a delay would hang the test.
       if (++tries > 1000) throw new Error("too many tries");
       if (rejection !== undefined) throw rejection;
@@ -44,6 +47,7 @@ beforeEach(async () => {
         up.destroy();
         down.destroy(reason);
       };
+      signal.addEventListener("abort", () => answersPings || dropConnection());
       void session.connect(socket(up, down));
       return socket(down, up);
     },
@@ -69,6 +73,19 @@ test("output of any size arrives once and in order across reconnects", async () 
   expect(await after(5000, operation.result)).toEqual({ exitCode: 0 });
   expect((await pieces).join("")).toBe(output.map(({ data }) => data).join(""));
   expect([tries, connection.running, await connection.list()]).toEqual([3, [], []]);
+});
+
+test("a quiet connection stays open, and a connection that ignores pings is replaced", async () => {
+  const operation = connection.begin("a", commandOf({ durationMs: 200_000 }, { timeoutMs: 1e9 }));
+  await fixture.clock.elapse(100_000);
+  expect(tries).toBe(1);
+
+  answersPings = false;
+  await fixture.clock.elapse(45_000);
+  answersPings = true;
+
+  expect(await after(60_000, operation.result)).toEqual({ exitCode: 0 });
+  expect(tries).toBe(2);
 });
 
 test("input arrives once across reconnects, and an attached client continues after it", async () => {

@@ -19,6 +19,8 @@ const initialBackoffMs = 20;
 const maxBackoffMs = 2000;
 /** The client gives up if the cluster is unreachable for this long. */
 const reconnectTimeoutMs = 120_000;
+/** The time between pings, and the time that the server has to respond, in milliseconds. */
+const pingMs = 20_000;
 
 export interface ConnectionDeps {
   readonly clock: Clock;
@@ -131,9 +133,11 @@ export class SessionConnection {
     let lastConnectedAt = clock.monotonic();
     while (!signal.aborted) {
       try {
-        const socket = await this.#deps.open(signal);
+        const dead = new AbortController();
+        const socket = await this.#deps.open(AbortSignal.any([signal, dead.signal]));
         failures = 0;
-        await this.#serve(socket);
+        using heartbeat = startHeartbeat(socket, clock, () => dead.abort());
+        await this.#serve(socket, heartbeat.noteResponse);
         lastConnectedAt = clock.monotonic();
       } catch (error) {
         if (this.#socket !== undefined) lastConnectedAt = clock.monotonic();
@@ -147,12 +151,13 @@ export class SessionConnection {
     }
   }
 
-  async #serve(socket: MessageSocket): Promise<void> {
+  async #serve(socket: MessageSocket, onMessage: () => void): Promise<void> {
     this.#socket = socket;
     this.#connected.resolve();
     for (const operation of this.#operations.values()) operation.begin();
     if (this.#lists.length > 0) this.#send({ type: "list" });
     for await (const bytes of socket.messages()) {
+      onMessage();
       const { message, data } = decodeMessage<ServerMessage>(bytes);
       if (message.type === "operations") {
         for (const { resolve } of this.#lists.splice(0)) resolve(message.operations);
@@ -192,6 +197,22 @@ export class SessionConnection {
     for (const { reject } of [this.#connected, ...this.#lists.splice(0)]) reject(reason);
     for (const operation of this.#operations.values()) operation.fail(reason);
   }
+}
+
+/** Calls `onDead` if neither a pong nor a message follows a ping. A load balancer can keep a dead connection open. */
+function startHeartbeat(socket: MessageSocket, clock: Clock, onDead: () => void) {
+  let hasResponded = true;
+  const noteResponse = () => {
+    hasResponded = true;
+  };
+  const beat = () => {
+    if (!hasResponded) return onDead();
+    hasResponded = false;
+    void socket.ping?.().then(noteResponse);
+    cancel = clock.after(pingMs, beat);
+  };
+  let cancel = socket.ping && clock.after(pingMs, beat);
+  return { noteResponse, [Symbol.dispose]: () => cancel?.() };
 }
 
 /** The server responds to a malformed ID by closing the connection, which would fail every other operation too. */

@@ -13,6 +13,7 @@ from .aio_api import AsyncApi, AsyncFeature
 from .aio_concurrency import sleep
 from .aio_functions import perform
 from .aio_responses import lines_of
+from .aio_transport import IDLE_TIMEOUT
 from .deprecation import deprecated
 from .errors import KruntimesError, NoClusterError, StatusError
 from .functions import ApiServerFunctions
@@ -76,9 +77,10 @@ async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogL
     cursor, failures, has_started = "start", 0, False
     while True:
         request = requests.logs(api.namespace, name, follow, cursor)
+        is_open = False
         try:
-            async with api.stream(request) as response:
-                has_started, is_whole = True, True
+            async with api.stream(request, IDLE_TIMEOUT) as response:
+                has_started, is_open, is_whole = True, True, True
                 async for page in pages_of(response, follow):
                     for line in filter(None, map(requests.log_line, page["items"])):
                         yield line
@@ -87,6 +89,10 @@ async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogL
             if is_whole:
                 return
         except KruntimesError as error:
+            if follow and is_open and isinstance(error.__cause__, httpx.ReadTimeout):
+                # The Run is probably just quiet. Otherwise, the next request fails.
+                failures = 0
+                continue
             if not has_started or failures == len(LOG_PAUSES) or not is_retryable(error):
                 raise
             await sleep(LOG_PAUSES[failures])

@@ -93,6 +93,9 @@ class AsyncWatch:
                 if isinstance(error, StatusError) and error.code == 410:
                     self._version = None
                 else:
+                    # After an outage, etcd may have been restored. A watch from a later version would then skip changes.
+                    if self._response is None or isinstance(error.__cause__, httpx.ReadTimeout):
+                        self._version = None
                     # Proxies cut connections that are quiet, so a watch that lasted was healthy.
                     if self._response is not None and monotonic() - started >= 1:
                         backoff = Backoff()

@@ -14,6 +14,7 @@ from .sync_api import Api, Feature
 from .sync_concurrency import sleep
 from .sync_functions import perform
 from .sync_responses import lines_of
+from .sync_transport import IDLE_TIMEOUT
 from .deprecation import deprecated
 from .errors import KruntimesError, NoClusterError, StatusError
 from .functions import ApiServerFunctions
@@ -77,9 +78,10 @@ def run_logs(api: Api, name: str, follow: bool) -> Iterator[LogLine]:
     cursor, failures, has_started = "start", 0, False
     while True:
         request = requests.logs(api.namespace, name, follow, cursor)
+        is_open = False
         try:
-            with api.stream(request) as response:
-                has_started, is_whole = True, True
+            with api.stream(request, IDLE_TIMEOUT) as response:
+                has_started, is_open, is_whole = True, True, True
                 for page in pages_of(response, follow):
                     for line in filter(None, map(requests.log_line, page["items"])):
                         yield line
@@ -88,6 +90,10 @@ def run_logs(api: Api, name: str, follow: bool) -> Iterator[LogLine]:
             if is_whole:
                 return
         except KruntimesError as error:
+            if follow and is_open and isinstance(error.__cause__, httpx.ReadTimeout):
+                # The Run is probably just quiet. Otherwise, the next request fails.
+                failures = 0
+                continue
             if not has_started or failures == len(LOG_PAUSES) or not is_retryable(error):
                 raise
             sleep(LOG_PAUSES[failures])
