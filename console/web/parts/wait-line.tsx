@@ -12,9 +12,11 @@ interface Wait {
 export function WaitLine({ wait, href }: { readonly wait: Wait | undefined; readonly href: string }) {
   if (wait?.reason === undefined) return null;
   const { reason, message = reason } = wait;
+  // A full cluster or quota usually recovers when other work finishes.
+  const needsAction = isStuck(reason) && reason !== "Unschedulable";
   return (
-    <a class={isStuck(reason) ? "waits stuck" : "waits"} href={href} title={message}>
-      {isStuck(reason) ? "Stuck" : "Waiting"}: {message}
+    <a class={needsAction ? "waits stuck" : "waits"} href={href} title={message}>
+      {needsAction ? "Stuck" : "Waiting"}: {message}
     </a>
   );
 }
