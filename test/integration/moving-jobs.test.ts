@@ -21,7 +21,7 @@ afterAll(() => cluster?.stop());
 
 const krt = (...args: string[]) => krtInProcess(`${cluster.directory}/kubeconfig`, args);
 
-test("jobs continue with their files, paths and masks when their Pod is deleted, unless they have a process", async () => {
+test("jobs continue with their files, paths and masks when their Pod is deleted, after their processes have ended", async () => {
   const signal = `${cluster.directory}/continue`;
   const wait = { name: "wait", run: `until [ -e ${signal} ]; do sleep 0.1; done; echo once >> log` };
   const prepare = [
@@ -34,7 +34,9 @@ test("jobs continue with their files, paths and masks when their Pod is deleted,
     build: { "runs-on": "bash", steps: [{ id: "prepare", run: first }, wait, { id: "check", run: last }] },
   });
   await cluster.create(workflowRuns, workflowRun("native", jobs(prepare, `${check}; rmdir "$TMPDIR"`)));
-  await cluster.create(workflowRuns, workflowRun("server", jobs("sleep 600 > /dev/null 2>&1 &", "true")));
+  const stop = `${cluster.directory}/stop`;
+  const serve = `(until [ -e ${stop} ]; do sleep 0.1; done; touch last) > /dev/null 2>&1 &`;
+  await cluster.create(workflowRuns, workflowRun("server", jobs(serve, "test -e last")));
   const file = `${cluster.directory}/github.yml`;
   await writeFile(file, JSON.stringify({ on: "push", jobs: jobs(prepare, `${check} $(cat "$TMPDIR/file")`) }));
   const { out, err } = await krt("workflow", "run", "-f", file);
@@ -62,11 +64,9 @@ test("jobs continue with their files, paths and masks when their Pod is deleted,
     expect((await krt("workflow", "logs", name)).out).toContain(output);
   }
   expect((await krt("workflow", "describe", "native")).out).toMatch(/Moves:\n.*\n +build .* PodDeletion/);
-  const { status } = await cluster.workflowFinished("server");
-  expect(status?.jobs?.build).toMatchObject({
-    reason: "WorkspaceLost",
-    message: expect.stringContaining("background process"),
-  });
+  await cluster.until(workflowRuns, "server", ({ status }) => JSON.stringify(status).includes("background process"));
+  await writeFile(stop, "");
+  expect((await cluster.workflowFinished("server")).status?.phase).toBe("Succeeded");
 });
 
 test("krt restores only a workspace that is saved", async () => {
@@ -93,6 +93,13 @@ test("a step that outlasts a drain is not repeated without its server, but its c
     { name: "clean", if: "always()", run: "echo once | cmp - log" },
   ];
   await cluster.create(workflowRuns, workflowRun("outlasting", { build: { "runs-on": "brief", steps } }));
+  const gated = [
+    { name: "serve", run: "sleep 600 > /dev/null 2>&1 &" },
+    { name: "gate", suspend: {} },
+    { run: "true" },
+  ];
+  await cluster.create(workflowRuns, workflowRun("serving", { build: { "runs-on": "brief", steps: gated } }));
+  await cluster.until(workflowRuns, "serving", ({ status }) => status?.jobs?.build?.phase === "Suspended");
   await expect.poll(() => existsSync(started), { timeout: 60_000 }).toBe(true);
   for (const { metadata } of await cluster.pods("brief")) await cluster.client.of(pods).delete(metadata);
   expect((await cluster.workflowFinished("outlasting")).status?.jobs?.build?.steps).toMatchObject([
@@ -100,4 +107,9 @@ test("a step that outlasts a drain is not repeated without its server, but its c
     { phase: "Failed", reason: "PodDeleted", message: expect.stringContaining("background processes") },
     { phase: "Succeeded" },
   ]);
+  await krt("workflow", "resume", "serving");
+  expect((await cluster.workflowFinished("serving")).status?.jobs?.build).toMatchObject({
+    reason: "WorkspaceLost",
+    message: expect.stringContaining("background process"),
+  });
 });

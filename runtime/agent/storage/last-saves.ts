@@ -83,6 +83,8 @@ export class LastSaves {
     // A deletion with its own grace period can end the Pod before the drain timeout.
     const drainMs = Math.min(drainEnd, podEnd) - this.#start;
     const starts = latestStarts(sizes, podEnd, drainMs);
+    for (const name of sizes.keys())
+      if (clock.now() >= Math.min(drainEnd, starts.get(name) ?? drainEnd)) this.#transfers.markDue(name);
     for (const runner of this.#runners.values()) {
       const { workspace = "", isRunningTask } = runner;
       // Only the failure of a running task allows a save without the processes, so stopping other Runs gains nothing.
@@ -119,8 +121,9 @@ export class LastSaves {
 
   async #measure(): Promise<void> {
     const { files, directorySize } = this.#deps;
-    if (this.#runners.size === 0) return;
     for (const name of this.#transfers.pendingSaves()) {
+      // Only a save that waits needs an estimate, and a measurement would slow the others down.
+      if (this.#runners.size === 0 && !this.#transfers.waitsForProcesses(name)) continue;
       const { directory, reserved } = workspaceLayout(files.root, name);
       const work = (await directorySize?.(directory)) ?? empty;
       const home = (await directorySize?.(reserved)) ?? empty;

@@ -25,6 +25,9 @@ interface RetryContext extends TransferContext {
   onRetry(error: string): void;
 }
 
+export const processesRunning =
+  "a background process or service is still running, and processes cannot move to another Pod";
+
 const missingArchive =
   "the saved files are not in the Runtime's artifact store; if spec.artifactStore has changed, change it back";
 
@@ -46,8 +49,7 @@ export async function saveFiles(
   const { deps, workspaces } = context;
   const { clock, files, random } = deps;
   const { name, uid } = workspace.metadata;
-  if (await hasProcesses(deps, name, signal))
-    throw new Error("a background process or service is still running, and processes cannot move to another Pod");
+  if (await hasProcesses(deps, name, signal)) throw new Error(processesRunning);
   const layout = workspaceLayout(files.root, name);
   // This fails if the files are missing, which must not result in an empty archive.
   await workspaces.prepare(workspace, (used) => prepareWorkspace(files, layout, { uid, used }));

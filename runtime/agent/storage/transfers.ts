@@ -19,7 +19,7 @@ import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { retryTransient } from "../retry.ts";
 import { endBackground } from "../sharing/background.ts";
-import { restoreFiles, saveFiles, type TransferContext } from "./save-restore.ts";
+import { hasProcesses, processesRunning, restoreFiles, saveFiles, type TransferContext } from "./save-restore.ts";
 import type { WorkspaceView } from "./workspaces.ts";
 
 interface Transfer {
@@ -30,6 +30,7 @@ interface Transfer {
 
 const announceIntervalMs = 5000;
 const drainPollMs = 100;
+const processPollMs = 500;
 /** Each try can fail with another message, for example one that names a temporary file. */
 const errorIntervalMs = 30_000;
 
@@ -46,6 +47,8 @@ export class WorkspaceTransfers {
   /** By workspace name. An entry remains until the watch shows its report, so that the transfer is not repeated. */
   readonly #transfers = new Map<string, Transfer>();
   readonly #withoutProcesses = new Set<string>();
+  readonly #waitingForProcesses = new Set<string>();
+  readonly #dueSaves = new Set<string>();
   #isAnnouncing = false;
 
   constructor(context: TransferContext, view: WorkspaceView, shutdownSignal: AbortSignal) {
@@ -99,6 +102,15 @@ export class WorkspaceTransfers {
     this.#withoutProcesses.add(name);
   }
 
+  waitsForProcesses(name: string): boolean {
+    return this.#waitingForProcesses.has(name);
+  }
+
+  /** Ends the time in which the workspace's last save waits for background processes. */
+  markDue(name: string): void {
+    this.#dueSaves.add(name);
+  }
+
   /** Resolves when a terminating Pod has nothing left to save. */
   async drained(signal: AbortSignal): Promise<void> {
     const expectsRequests = this.#some(isUndecided) && (await this.#savesOnDeletion(signal));
@@ -144,6 +156,7 @@ export class WorkspaceTransfers {
     // The save reports any process that remains.
     if (this.#withoutProcesses.has(name)) await endBackground(deps, name).catch(() => {});
     const context = { ...this.#context, onRetry: this.#errorReporter(name, request) };
+    if (workspace.status?.save?.reason === "PodDeletion") await this.#waitForProcesses(name, context.onRetry, signal);
     const work = this.#isSaving(workspace)
       ? saveFiles(context, workspace, request, signal).then((archive) => ({ request, archive }))
       : restoreFiles(context, workspace, signal).then(() => ({ request }));
@@ -160,6 +173,21 @@ export class WorkspaceTransfers {
       return true;
     };
     await retryTransient(send, { ...deps, signal, isTransient }).catch(() => {}); // the request was withdrawn
+  }
+
+  /** The controller requests the save of a deleted Pod only once, so it must not fail for a process that ends soon. */
+  async #waitForProcesses(name: string, onRetry: (error: string) => void, signal: AbortSignal): Promise<void> {
+    const { deps } = this.#context;
+    try {
+      while (!signal.aborted && !this.#dueSaves.has(name) && (await hasProcesses(deps, name, signal))) {
+        this.#waitingForProcesses.add(name);
+        onRetry(processesRunning);
+        await sleep(deps.clock, processPollMs, signal);
+      }
+    } catch {
+      // The save checks again, and reports the error.
+    }
+    this.#waitingForProcesses.delete(name);
   }
 
   /** Returns a function that publishes the error of a transfer that will be retried. */
