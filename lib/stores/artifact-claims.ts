@@ -1,4 +1,5 @@
 /** Decides which stored artifacts may be removed while their runs still exist. */
+
 import { type ArtifactLifetime, artifactState, callerOf, jobArtifacts } from "#api/artifacts/expiry.ts";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
@@ -7,6 +8,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { parseTime } from "#util/time.ts";
 import { targetOf } from "./location.ts";
+import type { StoredRun } from "./port.ts";
 
 /** Returns the artifacts that an object has stored, as opposed to those that it uses. */
 export function ownArtifacts(kind: KindRecord, object: KubeObject): readonly ArtifactRef[] {
@@ -50,14 +52,19 @@ export class ArtifactClaims {
     }
   }
 
-  /** Returns the names of the artifacts that may be removed, by entry. */
-  removable(): Map<string, string[]> {
-    const names = new Map<string, string[]>();
-    for (const key of this.released.difference(this.held)) {
-      const [entry = "", name = ""] = key.split("/");
-      if (this.#entries.has(entry)) names.set(entry, [...(names.get(entry) ?? []), name]);
-    }
-    return names;
+  /** Returns the entries in which something is released and not held. */
+  releasedEntries(): Set<string> {
+    return new Set(
+      this.released
+        .difference(this.held)
+        .values()
+        .map((key) => key.split("/")[0] ?? ""),
+    );
+  }
+
+  /** Returns the names of an entry's artifacts that may be removed. */
+  removable({ runUid, artifacts }: StoredRun): string[] {
+    return artifacts.filter((name) => this.released.has(`${runUid}/${name}`) && !this.held.has(`${runUid}/${name}`));
   }
 
   #isReleased(ref: ArtifactRef, lifetime: ArtifactLifetime | undefined): boolean {

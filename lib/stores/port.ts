@@ -20,7 +20,7 @@ export interface ArtifactStore {
   stat(ref: ArtifactLocator): Promise<{ readonly sizeBytes: number } | undefined>;
   /**
    * Lists the Runs of this cluster and namespace that have stored anything, and unowned Runs that have only an empty
-   * directory.
+   * directory. In a bucket, this reads the keys of all owners, so a sweep does it only once.
    *
    * @param onlyRunUid limits the list to one Run
    */
@@ -48,8 +48,6 @@ export interface LogStore {
   put(target: LogTarget, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<unknown>;
   /** @throws ArtifactMissingError if no log was stored */
   open(target: LogTarget): Promise<OpenedArtifact>;
-  /** Lists the Runs of this cluster and namespace that have logs, with the total size for all attempts. */
-  list(): AsyncIterable<StoredRun & { readonly sizeBytes: number }>;
   /** Removes the logs of a Run and leaves its artifacts. */
   delete(runUid: string): Promise<void>;
 }
@@ -135,9 +133,20 @@ export interface StoredRun {
   readonly runUid: string;
   /** The time of the last change that the store knows of, in milliseconds since the epoch. */
   readonly modifiedAt: number;
-  /** Absent or false if the Run has only logs. */
-  readonly hasArtifacts?: boolean;
+  /** The names of its artifacts. */
+  readonly artifacts: readonly string[];
+  /** The total size of the logs of all attempts, and the time of the newest log. Absent if the Run has no logs. */
+  readonly logs?: Pick<CacheObject, "sizeBytes" | "modifiedAt">;
 }
+
+/** Adds one stored log to the `logs` of its Run. */
+export const addLog = (
+  logs: StoredRun["logs"],
+  log: NonNullable<StoredRun["logs"]>,
+): NonNullable<StoredRun["logs"]> => ({
+  sizeBytes: (logs?.sizeBytes ?? 0) + log.sizeBytes,
+  modifiedAt: Math.max(logs?.modifiedAt ?? 0, log.modifiedAt),
+});
 
 /** The owner of artifacts. It is stored next to them, and checked before anything is read or removed. */
 export interface StoreOwner {

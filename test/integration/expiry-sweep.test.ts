@@ -86,7 +86,7 @@ async function archived(name: string, options: RunOptions): Promise<void> {
   await fixture.client.of(workflowRuns).delete(run.metadata);
 }
 
-function sweep(review = (body: unknown) => reviewReferences(archive, namespace, body)): Promise<number> {
+async function sweep(review = (body: unknown) => reviewReferences(archive, namespace, body)): Promise<number> {
   const { transport } = fixture.client;
   const request = <T>(apiRequest: ApiRequest) =>
     apiRequest.path === referenceReviewsPath(namespace)
@@ -94,7 +94,8 @@ function sweep(review = (body: unknown) => reviewReferences(archive, namespace, 
       : transport.request<T>(apiRequest);
   const client = createClient({ ...transport, request });
   const { clock, store } = fixture;
-  return sweepExpiredArtifacts({ client, clock, store, namespace, logger, hasArchive: true }, marginMs, signal);
+  const listed = await Array.fromAsync(store.list());
+  return sweepExpiredArtifacts({ client, clock, store, namespace, logger, hasArchive: true }, listed, marginMs, signal);
 }
 
 const locations = [

@@ -70,9 +70,9 @@ async function sourcesAfterSweep(): Promise<number> {
   const deps = { client, clock, logger, store, namespace, hasArchive: true };
   const { signal } = new AbortController();
   await sweepArtifacts(deps, 0, signal);
-  await sweepExpiredArtifacts(deps, 0, signal);
+  await sweepExpiredArtifacts(deps, await Array.fromAsync(deps.store.list()), 0, signal);
   const entries = await Array.fromAsync(store.list());
-  return entries.filter(({ runUid, hasArtifacts }) => hasArtifacts && isSourceEntry(runUid)).length;
+  return entries.filter(({ runUid, artifacts }) => artifacts.length > 0 && isSourceEntry(runUid)).length;
 }
 
 test("a Runtime without Pods accepts a folder once, and the same files give the same reference", async () => {

@@ -1,12 +1,14 @@
 /** Tests sweepers whose clocks are hours apart, on a volume with a separate clock. */
+
 import { setImmediate as turn } from "node:timers/promises";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
+import type { LogUsage } from "#runtime/agent/logs/log-usage.ts";
 import { runSweeper } from "#runtime/agent/storage/sweeper.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { ArtifactStore } from "#stores/port.ts";
@@ -153,5 +155,43 @@ test("a restored Runtime gives the rest of the restore one interval before it sw
     for (let n = 0; n < 100; n++) await turn();
     expect(await Array.fromAsync(store.list())).toHaveLength(entries);
   }
+  api.close();
+});
+
+test("any number of short-lived Pods lists the store once an hour, and a Pod that lives for two minutes sweeps", async () => {
+  const clock = new VirtualClock();
+  const random = seededRandom(5);
+  const api = createApiServer({ crds: platformCrds(), clock, random });
+  const client = createClient(memoryTransport(api, clock));
+  const files = memoryVolume({ now: () => clock.now() - 24 * hour });
+  const store = createFilesystemStore({ files, owner: { clusterUid: "c", namespace }, random, volumeClaimName: "s" });
+  const { metadata: runtime } = await client.of(runtimes).create({
+    metadata: { name: "bash", namespace },
+    spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
+  });
+  const { metadata: live } = await client
+    .of(runs)
+    .create({ metadata: { name: "live", namespace }, spec: { runtime: "bash", source: { inline: "x" } } });
+  for (const runUid of [live.uid, "orphan"]) await store.logs.put({ runUid, attempt: 1 }, bytes(), { maxBytes: 1 });
+  const list = vi.spyOn(store, "list");
+  const trimmed: string[] = [];
+  const keeper = { sweep: async (usage: LogUsage) => void trimmed.push(...usage.surplus(1)) };
+  const deps = { client, clock, random, logger: silentLogger, store, namespace, runtime, keeper, intervalMs: hour };
+  async function runPods(count: number, lifetimeMs: number): Promise<void> {
+    const podEnd = new AbortController();
+    for (let n = 0; n < count; n++) void runSweeper({ ...deps, pod: `p-${n}` }, podEnd.signal);
+    await clock.elapse(lifetimeMs);
+    for (let n = 0; n < 100; n++) await turn();
+    podEnd.abort();
+  }
+  await runPods(1, 120_000);
+  expect(list).toHaveBeenCalledTimes(1);
+  // The orphan's log is removed with its Run, so it does not count towards the budget.
+  expect(trimmed).toEqual([]);
+  for (let n = 0; n < 6; n++) await runPods(64, 300_000);
+  expect(list).toHaveBeenCalledTimes(1);
+  await clock.elapse(hour);
+  await runPods(64, 300_000);
+  expect(list).toHaveBeenCalledTimes(2);
   api.close();
 });

@@ -18,6 +18,8 @@ import {
   type ArtifactLocator,
   ArtifactMissingError,
   type ArtifactTarget,
+  addLog,
+  type CacheObject,
   type CacheStore,
   type LogStore,
   type OpenedArtifact,
@@ -66,7 +68,6 @@ class FilesystemStore implements Store {
   readonly logs: LogStore = {
     put: (target, bytes, options) => this.#put(target.runUid, logPath(target), bytes, options),
     open: async (target) => this.#open(await this.#readable(target.runUid, logPath(target))),
-    list: () => this.#listLogs(),
     delete: (runUid) =>
       mapStoreErrors(async () => {
         const marker = await this.#marker(runUid);
@@ -92,14 +93,7 @@ class FilesystemStore implements Store {
         return result();
       },
       open: async (name) => this.#open(objectPath(area(), name)),
-      list: () =>
-        mapStoreErrors(async () => {
-          const directory = this.#path(area());
-          if ((await this.#files.stat(directory)) === undefined) return [];
-          // Unlike `list`, these calls tolerate that other Pods remove files at the same time.
-          const entries = await this.#files.entries(directory, await this.#files.rawNames(directory, maxEntries));
-          return entries.flatMap((entry) => (entry?.kind === "File" ? [entry] : []));
-        }),
+      list: () => this.#filesIn(this.#path(area())),
       delete: (names) =>
         mapStoreErrors(async () => {
           for (const name of names) await this.#files.remove(this.#path(objectPath(area(), name)));
@@ -205,12 +199,27 @@ class FilesystemStore implements Store {
       const belongsToStore = marker === undefined ? await this.#isEmpty(runUid) : isOwner(marker, this.#options.owner);
       if (!belongsToStore) continue;
       const artifacts = await mapStoreErrors(() => this.#files.stat(`${path}/artifacts`));
+      const logs = (await this.#filesIn(this.#path(logsPath(runUid)))).reduce<StoredRun["logs"]>(addLog, undefined);
       yield {
         runUid,
         modifiedAt: Math.max(entry.modifiedAt, artifacts?.modifiedAt ?? 0),
-        hasArtifacts: artifacts !== undefined,
+        artifacts: artifacts ? (await this.#filesIn(`${path}/artifacts`)).map(({ name }) => name) : [],
+        ...(logs && { logs }),
       };
     }
+  }
+
+  /** Tolerates that other Pods remove the directory or its files at the same time. */
+  #filesIn(directory: string): Promise<CacheObject[]> {
+    return mapStoreErrors(async () => {
+      try {
+        const entries = await this.#files.entries(directory, await this.#files.rawNames(directory, maxEntries));
+        return entries.flatMap((entry) => (entry?.kind === "File" ? [entry] : []));
+      } catch (error) {
+        if (isFilesError(error, "Missing")) return [];
+        throw error;
+      }
+    });
   }
 
   /** Streams the names, because an archive can keep millions of Runs in the store. */
@@ -219,16 +228,6 @@ class FilesystemStore implements Store {
       for await (const name of await this.#files.names(this.#path("runs"))) if (isRunUid(name)) yield name;
     } catch (error) {
       if (!isFilesError(error, "Missing")) await mapStoreErrors(() => Promise.reject(error));
-    }
-  }
-
-  async *#listLogs() {
-    for await (const run of this.list()) {
-      const logs = await mapStoreErrors(() => this.#entries(this.#path(logsPath(run.runUid))));
-      if (logs.length === 0) continue;
-      // The expiry of artifacts changes the time of the Run's directory, which must not make its logs look new.
-      const modifiedAt = logs.reduce((latest, log) => Math.max(latest, log.modifiedAt), 0);
-      yield { runUid: run.runUid, modifiedAt, sizeBytes: logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) };
     }
   }
 

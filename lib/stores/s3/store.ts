@@ -18,11 +18,13 @@ import { canRead, encodeOwner, foreignError, isOwner, maxOwnerMarkerBytes, owner
 import {
   type ArtifactLocator,
   ArtifactMissingError,
+  addLog,
   type CacheStore,
   type OpenedArtifact,
   type PutOptions,
   type Store,
   type StoredArtifact,
+  type StoredRun,
   type StoreOwner,
   StoreRefusedError,
 } from "#stores/port.ts";
@@ -114,7 +116,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     const isOrdered = !bucket.name.endsWith("--x-s3");
     const found = new Map<
       string,
-      { modifiedAt: number; sizeBytes: number; hasArtifacts?: boolean; marker?: BucketObject }
+      { modifiedAt: number; artifacts: string[]; logs?: NonNullable<StoredRun["logs"]>; marker?: BucketObject }
     >();
     for await (const object of bucket.list(directory)) {
       const runUid = runOf(object.path);
@@ -123,17 +125,18 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
         yield* found;
         found.clear();
       }
-      const run = found.get(runUid) ?? { modifiedAt: 0, sizeBytes: 0 };
+      const run = found.get(runUid) ?? { modifiedAt: 0, artifacts: [] };
       found.set(runUid, run);
       run.modifiedAt = Math.max(run.modifiedAt, object.modifiedAt);
       if (object.path === markerPath(runUid)) run.marker = object;
-      if (object.path.startsWith(`${runPath(runUid)}/artifacts/`)) run.hasArtifacts = true;
-      if (object.path.startsWith(`${logsPath(runUid)}/`)) run.sizeBytes += object.sizeBytes;
+      const artifacts = `${runPath(runUid)}/artifacts/`;
+      if (object.path.startsWith(artifacts)) run.artifacts.push(object.path.slice(artifacts.length));
+      if (object.path.startsWith(`${logsPath(runUid)}/`)) run.logs = addLog(run.logs, object);
     }
     yield* found;
   }
 
-  /** Yields this owner's Runs, with the size of their logs. */
+  /** Yields this owner's Runs. */
   async function* runs(onlyRunUid?: string) {
     // All markers of one owner are identical and usually share an ETag, so one read covers them all. A deletion reads
     // its own marker.
@@ -199,9 +202,6 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     logs: {
       put: (target, bytes, limits) => put(target.runUid, logPath(target), bytes, limits),
       open: (target) => open(target.runUid, logPath(target)),
-      async *list() {
-        for await (const run of runs()) if (run.sizeBytes > 0) yield run;
-      },
       async delete(runUid) {
         if (await has(runUid)) await bucket.delete(await pathsBelow(logsPath(runUid)));
       },

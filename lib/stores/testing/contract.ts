@@ -97,7 +97,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       const store = subject.open(owner);
       const { runUid } = target;
       const log = { runUid, attempt: 1 };
-      const hasArtifacts = async () => (await Array.fromAsync(store.list())).map((run) => run.hasArtifacts === true);
+      const artifacts = () => Array.fromAsync(store.list(), (run) => run.artifacts);
       for (const name of ["a", "b"]) await store.put({ runUid, name }, stream(name), { maxBytes });
       await store.logs.put(log, stream("log"), { maxBytes });
       const other = subject.open({ ...owner, namespace: "other" });
@@ -105,11 +105,11 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       await store.deleteArtifacts(runUid, ["a", "missing"]);
       expect(await store.stat(store.locate({ runUid, name: "a" }))).toBeUndefined();
       expect(await contentOf(store, store.locate({ runUid, name: "b" }))).toBe("b");
-      expect(await hasArtifacts()).toEqual([true]);
+      expect(await artifacts()).toEqual([["b"]]);
       await store.deleteArtifacts(runUid, ["b"]);
       await store.deleteArtifacts(runUid, ["b"]);
-      expect(await hasArtifacts()).toEqual([false]);
-      expect(await Array.fromAsync(store.logs.list())).toMatchObject([{ runUid, sizeBytes: 3 }]);
+      expect(await artifacts()).toEqual([[]]);
+      expect(await Array.fromAsync(store.list())).toMatchObject([{ runUid, logs: { sizeBytes: 3 } }]);
     });
 
     test("an abort ends a put that waits for its source", async () => {
@@ -235,14 +235,14 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       const log = await store.logs.open(first);
       expect((await readAll(log.read())).toString()).toBe("one");
       await log.close();
-      expect(await Array.fromAsync(store.logs.list())).toMatchObject([{ runUid, sizeBytes: 9 }]);
-      expect(await Array.fromAsync(otherStore.logs.list())).toEqual([]);
+      expect(await Array.fromAsync(store.list())).toMatchObject([{ runUid, logs: { sizeBytes: 9 } }]);
+      expect(await Array.fromAsync(otherStore.list())).toEqual([]);
       await expect(otherStore.logs.open(first)).rejects.toThrow(ArtifactInvalidError);
       await expect(otherStore.logs.delete(runUid)).rejects.toThrow(ArtifactInvalidError);
 
       await store.logs.delete(runUid);
       await expect(store.logs.open(first)).rejects.toThrow(ArtifactMissingError);
-      expect(await Array.fromAsync(store.logs.list())).toEqual([]);
+      expect(await Array.fromAsync(store.list(), ({ logs }) => logs)).toEqual([undefined]);
       expect(await contentOf(store, locator)).toBe("x");
       await store.logs.put(first, stream("one"), { maxBytes });
       await store.delete(runUid);

@@ -14,7 +14,7 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { isSourceEntry, runUidOf } from "#stores/location.ts";
-import type { ArtifactStore, CacheStore } from "#stores/port.ts";
+import type { ArtifactStore, CacheStore, StoredRun } from "#stores/port.ts";
 import { isUploadEntry, uploadTargets } from "#stores/uploads.ts";
 import type { Clock, Logger } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
@@ -50,6 +50,12 @@ const { runs, workflowruns, persistentworkspaces, ...otherKinds } = kindRecords;
  */
 export const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowruns, ...Object.values(otherKinds)];
 
+/** Lets the other parts of a sweep observe the entries, so that the store is listed only once. */
+interface SharedListing {
+  readonly listing?: AsyncIterable<StoredRun>;
+  readonly onRemoved?: (entry: StoredRun) => void;
+}
+
 /**
  * Removes the store entries that are not among the `storedReferences` of any object, in the cluster or in the archive.
  * The sweep considers only entries whose owner marker names this cluster and namespace, and skips those stored in the
@@ -57,38 +63,45 @@ export const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowrun
  *
  * @returns the number of entries that were removed
  */
-export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: AbortSignal): Promise<number> {
-  async function* oldEntries(): AsyncGenerator<string> {
-    for await (const { runUid, modifiedAt } of deps.store.list()) {
-      if (deps.clock.now() - modifiedAt >= minAgeMs) yield runUid;
-    }
+export async function sweepArtifacts(
+  deps: SweepDeps,
+  minAgeMs: number,
+  signal: AbortSignal,
+  { listing = deps.store.list(), onRemoved }: SharedListing = {},
+): Promise<number> {
+  async function* oldEntries(): AsyncGenerator<StoredRun> {
+    for await (const entry of listing) if (deps.clock.now() - entry.modifiedAt >= minAgeMs) yield entry;
   }
-  let removed = 0;
+  let count = 0;
   // List the store first, so that any Run with stored artifacts already existed before the API server is queried.
   for await (const entries of chunks(notInArchive(deps, oldEntries(), signal), entriesPerScan)) {
-    removed += await removeUnreferenced(deps, new Set(entries), minAgeMs, signal);
+    const removed = await removeUnreferenced(deps, entries, minAgeMs, signal);
+    for (const entry of entries) if (removed.has(entry.runUid)) onRemoved?.(entry);
+    count += removed.size;
   }
-  return removed;
+  return count;
 }
 
 async function removeUnreferenced(
   deps: SweepDeps,
-  entries: Set<string>,
+  listed: readonly StoredRun[],
   minAgeMs: number,
   signal: AbortSignal,
-): Promise<number> {
+): Promise<Set<string>> {
   const { logger, store } = deps;
+  const entries = new Set(listed.map(({ runUid }) => runUid));
   for (const kind of scanOrder) await keepReferenced(deps, kind, entries, signal);
   // A source passes from a Workflow to its runs, so the runs must be read after the Workflows.
   if (entries.values().some(isSourceEntry)) await keepSourcesOfSnapshots(deps, entries, signal);
   // Query again, because a run may have been archived and removed from the cluster since the first query.
-  const unclaimed = new Set(await Array.fromAsync(notInArchive(deps, entries, signal)));
-  let removed = 0;
+  const unreferenced = listed.filter(({ runUid }) => entries.has(runUid));
+  const unclaimed = new Set(await Array.fromAsync(notInArchive(deps, unreferenced, signal), ({ runUid }) => runUid));
+  const removed = new Set<string>();
   for await (const runUid of notReused(deps, unclaimed, minAgeMs)) {
     signal.throwIfAborted();
     try {
       await store.delete(runUid);
-      removed++;
+      removed.add(runUid);
     } catch (error) {
       logger.warn("could not remove unreferenced artifacts; retrying in the next sweep", { runUid, error });
     }
@@ -159,26 +172,26 @@ function snapshotsWorkflows(run: WorkflowRun): boolean {
   return workflowRef !== undefined || Object.values(jobs).some(({ uses }) => uses !== undefined);
 }
 
-type Entries = AsyncIterable<string> | Iterable<string>;
+type Entries<T> = AsyncIterable<T> | Iterable<T>;
 
 /** Yields the entries to which no archived run refers. */
 async function* notInArchive(
   { client, namespace, hasArchive }: SweepDeps,
-  allEntries: Entries,
+  allEntries: Entries<StoredRun>,
   signal: AbortSignal,
-): AsyncGenerator<string> {
+): AsyncGenerator<StoredRun> {
   if (!hasArchive) return yield* allEntries;
   for await (const entries of chunks(allEntries, maxReviewedEntries)) {
-    const body: ReferenceReview = { spec: { entries } };
+    const body: ReferenceReview = { spec: { entries: entries.map(({ runUid }) => runUid) } };
     const path = referenceReviewsPath(namespace);
     const { status } = await client.transport.request<ReferenceReview>({ method: "POST", path, body, signal });
-    const candidates = new Set(entries);
-    yield* status?.unreferenced.filter((entry) => candidates.has(entry)) ?? [];
+    const unreferenced = new Set(status?.unreferenced);
+    yield* entries.filter(({ runUid }) => unreferenced.has(runUid));
   }
 }
 
-export async function* chunks(entries: Entries, size: number): AsyncGenerator<string[]> {
-  const chunk: string[] = [];
+export async function* chunks<T>(entries: Entries<T>, size: number): AsyncGenerator<T[]> {
+  const chunk: T[] = [];
   for await (const entry of entries) if (chunk.push(entry) === size) yield chunk.splice(0);
   if (chunk.length > 0) yield chunk;
 }

@@ -6,8 +6,9 @@ import { workflowRuns } from "#api/resources.ts";
 import { maxCallers } from "#kube/artifact-owner.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { ArtifactClaims } from "#stores/artifact-claims.ts";
+import type { StoredRun } from "#stores/port.ts";
 import { timestamp } from "#util/time.ts";
-import { chunks, entriesPerScan, objectsOf, pages, type SweepDeps, scanOrder } from "./artifact-sweep.ts";
+import { chunks, objectsOf, pages, type SweepDeps, scanOrder } from "./artifact-sweep.ts";
 
 /**
  * Removes the artifacts that have expired or that users have deleted, and leaves the logs of their Runs. Nothing is
@@ -17,27 +18,33 @@ import { chunks, entriesPerScan, objectsOf, pages, type SweepDeps, scanOrder } f
  * longer. A Retry that was accepted has therefore reopened its run before the scan begins, and an unfinished run holds
  * its artifacts.
  *
+ * @param listed a part of the store's listing, which must be older than this call
  * @returns the number of artifacts that were removed
  */
-export async function sweepExpiredArtifacts(deps: SweepDeps, marginMs: number, signal: AbortSignal): Promise<number> {
-  async function* entriesWithArtifacts(): AsyncGenerator<string> {
-    for await (const { runUid, hasArtifacts } of deps.store.list()) if (hasArtifacts) yield runUid;
-  }
+export async function sweepExpiredArtifacts(
+  deps: SweepDeps,
+  listed: readonly StoredRun[],
+  marginMs: number,
+  signal: AbortSignal,
+): Promise<number> {
+  if (listed.length === 0) return 0;
+  const entries = listed.map(({ runUid }) => runUid);
+  const cutoff = deps.clock.now() - marginMs;
+  const claims = new ArtifactClaims(entries, cutoff);
+  await addClusterClaims(deps, claims, signal);
+  // The archive comes last, because a run is archived before it leaves the cluster.
+  if (deps.hasArchive) await addArchiveClaims(deps, claims, { entries, cutoff }, signal);
   let removed = 0;
-  for await (const entries of chunks(entriesWithArtifacts(), entriesPerScan)) {
-    const cutoff = deps.clock.now() - marginMs;
-    const claims = new ArtifactClaims(entries, cutoff);
-    await addClusterClaims(deps, claims, signal);
-    // The archive comes last, because a run is archived before it leaves the cluster.
-    if (deps.hasArchive) await addArchiveClaims(deps, claims, { entries, cutoff }, signal);
-    for (const [runUid, names] of claims.removable()) {
-      signal.throwIfAborted();
-      try {
-        await deps.store.deleteArtifacts(runUid, names);
-        removed += names.length;
-      } catch (error) {
-        deps.logger.warn("could not remove expired artifacts; retrying in the next sweep", { runUid, error });
-      }
+  for (const entry of listed) {
+    const { runUid } = entry;
+    const names = claims.removable(entry);
+    if (names.length === 0) continue;
+    signal.throwIfAborted();
+    try {
+      await deps.store.deleteArtifacts(runUid, names);
+      removed += names.length;
+    } catch (error) {
+      deps.logger.warn("could not remove expired artifacts; retrying in the next sweep", { runUid, error });
     }
   }
   return removed;
@@ -77,7 +84,7 @@ async function addArchiveClaims(
   { entries: allEntries, cutoff }: { readonly entries: readonly string[]; readonly cutoff: number },
   signal: AbortSignal,
 ): Promise<void> {
-  const releasedInCluster = claims.removable();
+  const releasedInCluster = claims.releasedEntries();
   for await (const entries of chunks(allEntries, maxReviewedEntries)) {
     const released = entries.filter((entry) => releasedInCluster.has(entry));
     const body: ReferenceReview = { spec: { entries, expiry: { cutoff: timestamp(cutoff), released } } };

@@ -13,6 +13,7 @@ import { systemClock as clock, systemRandom as random } from "#system/adapters.t
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { type KeeperDeps, LogKeeper } from "./log-keeper.ts";
+import { LogUsage } from "./log-usage.ts";
 
 const { signal } = new AbortController();
 const target = { runUid: "u", attempt: 1 };
@@ -90,7 +91,7 @@ test.each([
   });
   keeper.copy([record], [Buffer.from("one\n")]);
   await kept(keeper);
-  expect([(await Array.fromAsync(store.logs.list())).length, readdirSync(directory).length]).toEqual([logs, 1 - logs]);
+  expect([(await runsWithLogs()).length, readdirSync(directory).length]).toEqual([logs, 1 - logs]);
   expect(await textOf(keeper)).toBe("one\n");
 });
 
@@ -180,13 +181,36 @@ test("an unwritable spool does not fail any Run", () => {
   expect(() => keeper.copy([record], [Buffer.from("one\n")])).not.toThrow();
 });
 
+async function runsWithLogs(): Promise<string[]> {
+  return (await Array.fromAsync(store.list())).filter(({ logs }) => logs).map(({ runUid }) => runUid);
+}
+
+async function logUsage(): Promise<LogUsage> {
+  const usage = new LogUsage();
+  for await (const run of store.list()) usage.add(run);
+  return usage;
+}
+
+test("of more logs than a sweep remembers, it trims only the oldest", () => {
+  const usage = new LogUsage();
+  const count = 120_000;
+  for (let index = 0; index < count; index++) {
+    const modifiedAt = (index * 7919) % count;
+    usage.add({ runUid: String(modifiedAt), modifiedAt, artifacts: [], logs: { sizeBytes: 1, modifiedAt } });
+  }
+  expect([...usage.surplus(count - 3)]).toEqual(["0", "1", "2"]);
+  const trimmed = [...usage.surplus(0)];
+  expect(trimmed.length).toBeGreaterThanOrEqual(50_000);
+  expect(trimmed.every((runUid, index) => runUid === String(index))).toBe(true);
+});
+
 test("the budget applies across hours", async () => {
   for (const [runUid, minute] of Object.entries({ a: 1, b: 62, c: 61, d: 121 })) {
     now = minute * 60_000;
     await store.logs.put({ runUid, attempt: 1 }, stream("x".repeat(500)), { maxBytes: 500 });
   }
-  await keeperWith().sweep(signal);
-  expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual(["b", "d"]);
+  await keeperWith().sweep(await logUsage(), signal);
+  expect(await runsWithLogs()).toEqual(["b", "d"]);
 });
 
 test.each(["cab", "abc", "bac"])(
@@ -194,8 +218,8 @@ test.each(["cab", "abc", "bac"])(
   async (order) => {
     for (const runUid of order)
       await store.logs.put({ runUid, attempt: 1 }, stream("x".repeat(500)), { maxBytes: 500 });
-    await keeperWith().sweep(signal);
-    expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual([...order.slice(1)].sort());
+    await keeperWith().sweep(await logUsage(), signal);
+    expect(await runsWithLogs()).toEqual([...order.slice(1)].sort());
   },
 );
 
@@ -216,6 +240,6 @@ test("a log that cannot be removed does not keep other logs from being trimmed",
   for (const runUid of ["a", "b", "c"]) await store.logs.put({ runUid, attempt: 1 }, stream("log"), { maxBytes: 3 });
   const remove = (runUid: string) =>
     runUid === "b" ? Promise.reject(new StoreRefusedError("access denied")) : store.logs.delete(runUid);
-  await keeperWith({ store: { ...store.logs, delete: remove }, budgetBytes: 1 }).sweep(signal);
-  expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual(["b"]);
+  await keeperWith({ store: { ...store.logs, delete: remove }, budgetBytes: 1 }).sweep(await logUsage(), signal);
+  expect(await runsWithLogs()).toEqual(["b"]);
 });

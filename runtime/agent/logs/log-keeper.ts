@@ -1,13 +1,14 @@
 import { createGzip } from "node:zlib";
 import type { Printable } from "#api/logs/lines.ts";
 import { type LogSpool, logKey, type OpenedLog } from "#runtime/logs/spool.ts";
-import { ArtifactMissingError, isRetryable, type LogStore, type LogTarget, type StoredRun } from "#stores/port.ts";
+import { ArtifactMissingError, isRetryable, type LogStore, type LogTarget } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
 import type { BasePorts } from "#system/ports.ts";
 import { retryTransient } from "../retry.ts";
 import { Semaphore } from "../semaphore.ts";
 import { type Reclaim, withReclaim } from "../storage/reclaimer.ts";
 import { Checkpoints } from "./checkpoints.ts";
+import type { LogUsage } from "./log-usage.ts";
 
 export interface KeeperDeps extends BasePorts {
   readonly spool: LogSpool;
@@ -30,8 +31,6 @@ const uploadTimeoutMs = 600_000;
 const maxUnstoredBytes = 80 * 1024 * 1024;
 /** A small log counts as this size, which limits the number of files. */
 const minUnstoredBytes = 64 * 1024;
-
-const hourOf = ({ modifiedAt }: StoredRun): number => Math.floor(modifiedAt / 3_600_000);
 
 /**
  * Stores the logs of attempts and reads them back. All uploads run in the background, so no Run waits for them.
@@ -122,41 +121,14 @@ export class LogKeeper {
     return { read: () => through(read(), createGzip({ level: 1 })), close };
   }
 
-  /**
-   * Removes the logs of the oldest Runs until the rest is within the budget. With an archive, there can be too many
-   * logs to sort in memory, so the first listing finds the hour in which the budget runs out, and only the logs of that
-   * hour are sorted.
-   */
-  async sweep(signal: AbortSignal): Promise<void> {
-    const { store, budgetBytes } = this.#deps;
-    if (store === undefined) return;
-    const bytesByHour = new Map<number, number>();
-    for await (const log of store.list())
-      bytesByHour.set(hourOf(log), (bytesByHour.get(hourOf(log)) ?? 0) + log.sizeBytes);
-    let remainingBytes = budgetBytes;
-    for (const [hour, bytes] of [...bytesByHour].sort(([a], [b]) => b - a)) {
-      if (bytes > remainingBytes) return this.#trim(store, hour, remainingBytes, signal);
-      remainingBytes -= bytes;
-    }
-  }
-
-  /** Removes the logs from before `hour`, and keeps the newest `keptBytes` of that hour. */
-  async #trim(store: LogStore, hour: number, keptBytes: number, signal: AbortSignal): Promise<void> {
-    const remove = (runUid: string) =>
-      store.delete(runUid).catch((error: unknown) => {
-        this.#deps.logger.warn("could not remove an old log; retrying in the next sweep", { runUid, error });
+  /** Removes the logs of the oldest Runs until the rest is within the budget. */
+  async sweep(usage: LogUsage, signal: AbortSignal): Promise<void> {
+    const { store, budgetBytes, logger } = this.#deps;
+    for (const runUid of usage.surplus(budgetBytes)) {
+      signal.throwIfAborted();
+      await store?.delete(runUid).catch((error: unknown) => {
+        logger.warn("could not remove an old log; retrying in the next sweep", { runUid, error });
       });
-    const logsInHour: (StoredRun & { readonly sizeBytes: number })[] = [];
-    for await (const log of store.list()) {
-      signal.throwIfAborted();
-      if (hourOf(log) < hour) await remove(log.runUid);
-      else if (hourOf(log) === hour) logsInHour.push(log);
-    }
-    let remainingBytes = keptBytes;
-    for (const { runUid, sizeBytes } of logsInHour.sort((a, b) => b.modifiedAt - a.modifiedAt)) {
-      signal.throwIfAborted();
-      remainingBytes -= sizeBytes;
-      if (remainingBytes < 0) await remove(runUid);
     }
   }
 

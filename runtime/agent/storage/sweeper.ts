@@ -4,15 +4,16 @@ import { runtimes } from "#api/resources.ts";
 import { apiVersionOf, type Lease, leases } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
-import type { CacheStore } from "#stores/port.ts";
+import type { CacheStore, StoredRun } from "#stores/port.ts";
 import { type Random, sleep } from "#system/ports.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { type SweepDeps, sweepArtifacts, sweepSavedWorkspaces } from "../artifacts/artifact-sweep.ts";
+import { entriesPerScan, type SweepDeps, sweepArtifacts, sweepSavedWorkspaces } from "../artifacts/artifact-sweep.ts";
 import { sweepExpiredArtifacts } from "../artifacts/expiry-sweep.ts";
 import type { CacheKeeper } from "../caches/cache-keeper.ts";
 import { sweepInstallations } from "../dependencies/store/sweep.ts";
 import type { InstallationStore } from "../dependencies/store/types.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
+import { LogUsage } from "../logs/log-usage.ts";
 
 export interface SweeperDeps extends SweepDeps {
   readonly random: Random;
@@ -30,6 +31,12 @@ export interface SweeperDeps extends SweepDeps {
 /** The agents of a pool start together, so their Lease checks are spread over this fraction of the interval. */
 const jitter = 1 / 12;
 
+/**
+ * A Runtime without work has a Pod for only a few minutes a day. The first check leaves that Pod time for a sweep, but
+ * waits for at least half of this delay, so that the sweep does not compete with the Run that a new Pod was started for.
+ */
+const firstCheckMs = 60_000;
+
 /** A live agent's upload never takes a day. */
 const abandonedMs = 86_400_000;
 
@@ -46,11 +53,12 @@ export const sweepLease = (runtime: string): string => `runtime-${runtime}-sweep
  */
 export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
   const { clock, random, logger, intervalMs } = deps;
-  let waitMs = 0;
+  const spreadMs = intervalMs * jitter;
+  let delayMs = (Math.min(spreadMs, firstCheckMs) * (1 + random.next())) / 2;
   while (!signal.aborted) {
-    await sleep(clock, waitMs + random.next() * intervalMs * jitter, signal);
+    await sleep(clock, delayMs, signal);
     if (signal.aborted) return;
-    waitMs = intervalMs;
+    let waitMs = intervalMs;
     try {
       const acquisition = await acquireLease(deps, signal);
       if (acquisition === "mine") {
@@ -61,6 +69,7 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
     } catch (error) {
       if (!signal.aborted) logger.warn("could not sweep artifacts; retrying in the next sweep", { error });
     }
+    delayMs = waitMs + random.next() * spreadMs;
   }
 }
 
@@ -76,14 +85,32 @@ export async function sweepFullStore(deps: SweeperDeps, signal: AbortSignal): Pr
 
 async function sweep(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
   const { clock, logger, intervalMs } = deps;
-  const removed = await sweepArtifacts(deps, intervalMs, signal);
-  if (removed > 0) logger.info("removed unreferenced artifacts", { runs: removed });
+  const logs = new LogUsage();
+  const withArtifacts: StoredRun[] = [];
+  async function removeExpired(): Promise<void> {
+    const marginMs = Math.min(intervalMs, maxExpiryMarginMs);
+    const artifacts = await sweepExpiredArtifacts(deps, withArtifacts.splice(0), marginMs, signal);
+    if (artifacts > 0) logger.info("removed expired and deleted artifacts", { artifacts });
+  }
   /** A lasting error in one part must not keep the later parts from freeing space. */
   const warn = (action: string) => (error: unknown) => {
     signal.throwIfAborted();
     logger.warn(`could not ${action}; retrying in the next sweep`, { error });
   };
-  await deps.keeper?.sweep(signal).catch(warn("trim the logs"));
+  /** All parts share one listing, which costs most of a sweep's requests. */
+  async function* listing(): AsyncGenerator<StoredRun> {
+    for await (const entry of deps.store.list()) {
+      logs.add(entry);
+      if (entry.artifacts.length > 0) withArtifacts.push(entry);
+      if (withArtifacts.length === entriesPerScan) await removeExpired().catch(warn("remove expired artifacts"));
+      yield entry;
+    }
+  }
+  const shared = { listing: listing(), onRemoved: (entry: StoredRun) => logs.remove(entry) };
+  const removed = await sweepArtifacts(deps, intervalMs, signal, shared);
+  if (removed > 0) logger.info("removed unreferenced artifacts", { runs: removed });
+  await removeExpired().catch(warn("remove expired artifacts"));
+  await deps.keeper?.sweep(logs, signal).catch(warn("trim the logs"));
   await deps.caches?.sweep().catch(warn("trim the caches"));
   if (deps.savedWorkspaces) {
     await sweepSavedWorkspaces(deps, deps.savedWorkspaces, intervalMs, signal).catch(warn("sweep saved workspaces"));
@@ -92,8 +119,6 @@ async function sweep(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
     await sweepInstallations(deps, deps.installationStore, signal).catch(warn("sweep installations"));
   }
   await deps.store.abandonUploads?.(clock.now() - abandonedMs).catch(warn("remove abandoned uploads"));
-  const expired = await sweepExpiredArtifacts(deps, Math.min(intervalMs, maxExpiryMarginMs), signal);
-  if (expired > 0) logger.info("removed expired and deleted artifacts", { artifacts: expired });
 }
 
 async function maySweep(deps: SweeperDeps, signal: AbortSignal): Promise<boolean> {
