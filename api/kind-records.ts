@@ -11,6 +11,7 @@ import type { RunSpec } from "./kinds/run.ts";
 import type { KubeObject } from "./meta.ts";
 import * as resources from "./resources.ts";
 import { isTerminal } from "./runs/spec.ts";
+import { gitSourceArtifact } from "./sources/git.ts";
 import { submittedSources } from "./sources/references.ts";
 import { pendingRestore } from "./workspaces/save.ts";
 
@@ -121,7 +122,12 @@ const run = defineKind({
   inConsole: true,
   storedReferences: ({ metadata, spec, status }) => ({
     entry: metadata.uid,
-    artifacts: [status?.snapshot, ...(isTerminal(status?.phase) ? [] : inputsOf(spec))],
+    artifacts: [
+      status?.snapshot,
+      // Unlike its other artifacts, a Git source is not in the Run's entry.
+      status?.artifactRefs?.find(({ name }) => name === gitSourceArtifact),
+      ...(isTerminal(status?.phase) ? [] : inputsOf(spec)),
+    ],
     uploads: [spec.source?.upload?.digest],
   }),
 });

@@ -132,6 +132,10 @@ export const annotations = {
   keepUntil: "kruntimes.io/keep-until",
   /** On a Run or a top-level WorkflowRun, the time (RFC 3339) up to which a user has deleted its artifacts. */
   artifactsDeleted: "kruntimes.io/artifacts-deleted",
+  /** On a step's Run, a job's Batch or a called run, the attempt of the top-level WorkflowRun that created it. */
+  runAttempt: "kruntimes.io/run-attempt",
+  /** On the Batch of a job, the retention of its files in seconds. */
+  retentionSeconds: "kruntimes.io/retention-seconds",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */

@@ -521,6 +521,10 @@ spec:
                                       description: Time at which the artifact was stored.
                                       type: string
                                       format: date-time
+                                    runAttempt:
+                                      description: Attempt of the top-level WorkflowRun that produced the artifact.
+                                      type: integer
+                                      minimum: 1
                                     retentionSeconds:
                                       description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                                       type: integer
@@ -890,6 +894,10 @@ spec:
                             description: Time at which the artifact was stored.
                             type: string
                             format: date-time
+                          runAttempt:
+                            description: Attempt of the top-level WorkflowRun that produced the artifact.
+                            type: integer
+                            minimum: 1
                           retentionSeconds:
                             description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                             type: integer
@@ -1736,6 +1744,10 @@ spec:
                         description: Time at which the artifact was stored.
                         type: string
                         format: date-time
+                      runAttempt:
+                        description: Attempt of the top-level WorkflowRun that produced the artifact.
+                        type: integer
+                        minimum: 1
                       retentionSeconds:
                         description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                         type: integer
@@ -1940,6 +1952,10 @@ spec:
                                   description: Time at which the artifact was stored.
                                   type: string
                                   format: date-time
+                                runAttempt:
+                                  description: Attempt of the top-level WorkflowRun that produced the artifact.
+                                  type: integer
+                                  minimum: 1
                                 retentionSeconds:
                                   description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                                   type: integer
@@ -2077,6 +2093,10 @@ spec:
                             description: Time at which the artifact was stored.
                             type: string
                             format: date-time
+                          runAttempt:
+                            description: Attempt of the top-level WorkflowRun that produced the artifact.
+                            type: integer
+                            minimum: 1
                           retentionSeconds:
                             description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                             type: integer
@@ -2201,6 +2221,10 @@ spec:
                       description: Time at which the artifact was stored.
                       type: string
                       format: date-time
+                    runAttempt:
+                      description: Attempt of the top-level WorkflowRun that produced the artifact.
+                      type: integer
+                      minimum: 1
                     retentionSeconds:
                       description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                       type: integer

@@ -188,6 +188,10 @@ spec:
                       description: Time at which the artifact was stored.
                       type: string
                       format: date-time
+                    runAttempt:
+                      description: Attempt of the top-level WorkflowRun that produced the artifact.
+                      type: integer
+                      minimum: 1
                     retentionSeconds:
                       description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                       type: integer

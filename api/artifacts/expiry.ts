@@ -14,10 +14,12 @@ import type { KubeObject } from "../meta.ts";
 import { workflowRuns } from "../resources.ts";
 import { gitSourceArtifact } from "../sources/git.ts";
 import { maxExpiryRecords } from "./retention.ts";
+import type { ArtifactStamp } from "./stamp.ts";
 
 export type ArtifactState = "Available" | "Expired" | "Deleted";
 
 type ExpiryRecord = NonNullable<WorkflowRunStatus["expiredArtifacts"]>[number];
+type DeletionRecord = NonNullable<WorkflowRunStatus["deletedArtifacts"]>;
 
 /** The facts about an owner that decide the state of its artifacts. */
 export interface ArtifactLifetime {
@@ -26,16 +28,19 @@ export interface ArtifactLifetime {
   /** The time at or after the owner's end up to which a user has deleted its artifacts. */
   readonly deletedUpTo?: string;
   readonly expiredArtifacts?: ExpiryRecord[];
+  readonly deletedArtifacts?: DeletionRecord;
 }
 
 export function lifetimeOf({ metadata, status }: Run | WorkflowRun): ArtifactLifetime {
   const completionTime = status?.completionTime;
   const deletedUpTo = metadata.annotations?.[annotations.artifactsDeleted];
   const expiredArtifacts = status && "expiredArtifacts" in status ? status.expiredArtifacts : undefined;
+  const deletedArtifacts = status && "deletedArtifacts" in status ? status.deletedArtifacts : undefined;
   return {
     ...(completionTime !== undefined && { completionTime }),
     ...(deletedUpTo !== undefined && { deletedUpTo }),
     ...(expiredArtifacts !== undefined && { expiredArtifacts }),
+    ...(deletedArtifacts !== undefined && { deletedArtifacts }),
   };
 }
 
@@ -52,29 +57,54 @@ export const callerOf = ({ metadata }: KubeObject) =>
 export const ownLifetimeOf = (object: Run | WorkflowRun): ArtifactLifetime =>
   callerOf(object) ? {} : lifetimeOf(object);
 
-/** The results of a Batch are kept as long as the Batch, because a retry of its failed items combines them again. */
-export function isBatchResult({ location }: ArtifactRef): boolean {
+function isBatchResult({ location }: ArtifactRef): boolean {
   const entry = (location.filesystem?.path ?? location.s3?.key ?? "").split("/").at(-3);
   return entry?.startsWith(batchEntry("")) ?? false;
 }
 
 /** Returns when an artifact expires, in milliseconds since the epoch. It is undefined without a retention or an end. */
-export function expiryTime({ retentionSeconds }: ArtifactRef, lifetime: ArtifactLifetime): number | undefined {
+export function expiryTime({ retentionSeconds }: ArtifactStamp, lifetime: ArtifactLifetime): number | undefined {
   const end = parseTime(lifetime.completionTime);
   return end === undefined || retentionSeconds === undefined ? undefined : end + retentionSeconds * 1000;
 }
 
 /** An artifact that has expired or has been deleted never becomes available again. */
 export function artifactState(ref: ArtifactRef, lifetime: ArtifactLifetime, now: number): ArtifactState {
-  if (ref.name === gitSourceArtifact || isBatchResult(ref)) return "Available";
-  const { completionTime, deletedUpTo, expiredArtifacts = [] } = lifetime;
-  // The first comparison does not depend on the clock of the agent that stored the artifact.
-  if (isAtOrBefore(completionTime, deletedUpTo) || isAtOrBefore(ref.createdAt, deletedUpTo)) return "Deleted";
-  const { createdAt, retentionSeconds = Number.POSITIVE_INFINITY } = ref;
+  // Releases up to 0.4.0 promised to keep the results of a batch job as long as its Batch.
+  const isExempt = ref.name === gitSourceArtifact || (ref.runAttempt === undefined && isBatchResult(ref));
+  return isExempt ? "Available" : stateOfStamp(ref, lifetime, now);
+}
+
+/**
+ * Attempts are told apart by their numbers. Only the data of releases up to 0.4.0 has no number, so that the clock of
+ * its agent must be compared with the controller's clock.
+ */
+export function stateOfStamp(stamp: ArtifactStamp, lifetime: ArtifactLifetime, now: number): ArtifactState {
+  const { runAttempt, createdAt, retentionSeconds = Number.POSITIVE_INFINITY } = stamp;
+  const { deletedUpTo, deletedArtifacts, expiredArtifacts = [] } = lifetime;
+  const isCovered = (attempt = 0, storedBefore?: string) =>
+    runAttempt === undefined ? isAtOrBefore(createdAt, storedBefore) : runAttempt <= attempt;
+  if (deletionOfLastAttempt(lifetime) !== undefined || isCovered(deletedArtifacts?.attempt, deletedUpTo))
+    return "Deleted";
   const hadExpired = expiredArtifacts.some(
-    (record) => retentionSeconds <= record.retentionSeconds && isAtOrBefore(createdAt, record.storedBefore),
+    (record) => retentionSeconds <= record.retentionSeconds && isCovered(record.attempt, record.storedBefore),
   );
-  return hadExpired || now >= (expiryTime(ref, lifetime) ?? Number.POSITIVE_INFINITY) ? "Expired" : "Available";
+  return hadExpired || now >= (expiryTime(stamp, lifetime) ?? Number.POSITIVE_INFINITY) ? "Expired" : "Available";
+}
+
+/** Returns the mark of a deletion that came after the owner's latest end. A recorded mark belongs to an earlier end. */
+function deletionOfLastAttempt({
+  completionTime,
+  deletedUpTo,
+  deletedArtifacts,
+}: ArtifactLifetime): string | undefined {
+  return deletedUpTo !== deletedArtifacts?.mark && isAtOrBefore(completionTime, deletedUpTo) ? deletedUpTo : undefined;
+}
+
+/** Returns `status.deletedArtifacts` for a run that is reopened after `attempt`, or undefined if it does not change. */
+export function recordDeletion(lifetime: ArtifactLifetime, attempt: number): DeletionRecord | undefined {
+  const mark = deletionOfLastAttempt(lifetime);
+  return mark === undefined ? undefined : { attempt, mark };
 }
 
 function isAtOrBefore(time: string | undefined, limit: string | undefined): boolean {
@@ -82,20 +112,20 @@ function isAtOrBefore(time: string | undefined, limit: string | undefined): bool
 }
 
 /**
- * Returns `status.expiredArtifacts` for a run that is reopened now. The next end of the run starts the lifetimes again,
- * but not for the artifacts that the sweep may already have removed.
+ * Returns `status.expiredArtifacts` for a run that is reopened now, after `attempt`. The next end of the run starts the
+ * lifetimes again, but not for the artifacts that the sweep may already have removed.
  *
  * The record covers every retention that has elapsed, because the run does not list the artifacts of its failed steps.
  */
-export function recordExpiry(lifetime: ArtifactLifetime, now: number): ExpiryRecord[] | undefined {
+export function recordExpiry(lifetime: ArtifactLifetime, attempt: number, now: number): ExpiryRecord[] | undefined {
   const end = parseTime(lifetime.completionTime) ?? now;
   const retentionSeconds = Math.floor((now - end) / 1000);
   if (retentionSeconds < 1) return undefined;
   const longer = (lifetime.expiredArtifacts ?? []).filter((record) => record.retentionSeconds > retentionSeconds);
-  // The middle of the pause separates the two attempts even if the clock of an agent differs from the controller's.
+  // For artifacts without an attempt, the middle of the pause tolerates the largest difference between two clocks.
   const storedBefore = timestamp((end + now) / 2);
   // The first records have the longest pauses, so they are the most likely to cover an artifact.
-  return [...longer.slice(0, maxExpiryRecords - 1), { storedBefore, retentionSeconds }];
+  return [...longer.slice(0, maxExpiryRecords - 1), { attempt, storedBefore, retentionSeconds }];
 }
 
 /** Returns the artifacts that the jobs of a run have stored. */

@@ -52,6 +52,9 @@ export const ArtifactRef = Type.Object(
     ),
     modifiedAt: Type.Optional(Time("Modification time of the file. It is restored when the artifact is downloaded.")),
     createdAt: Type.Optional(Time("Time at which the artifact was stored.")),
+    runAttempt: Type.Optional(
+      Type.Integer({ description: "Attempt of the top-level WorkflowRun that produced the artifact.", minimum: 1 }),
+    ),
     retentionSeconds: Type.Optional(
       Type.Integer({
         description:

@@ -611,7 +611,12 @@ export const WorkflowRunStatus = Type.Object(
     expiredArtifacts: Type.Optional(
       AtomicList(
         Type.Object({
-          storedBefore: Time("A time between two attempts. The entry covers the artifacts that were stored earlier."),
+          attempt: Type.Optional(
+            Type.Integer({ description: "The entry covers the artifacts of this and earlier attempts.", minimum: 1 }),
+          ),
+          storedBefore: Time(
+            "A time between two attempts. The entry covers the artifacts without `runAttempt` that were stored earlier.",
+          ),
           retentionSeconds: Type.Integer({
             description: "The entry covers the artifacts whose retention is at most this long.",
             minimum: 1,
@@ -623,6 +628,18 @@ export const WorkflowRunStatus = Type.Object(
             "Retentions that had elapsed when a Retry or a Skip reopened the run. Any artifacts that they cover stay expired.",
           maxItems: maxExpiryRecords,
         },
+      ),
+    ),
+    deletedArtifacts: Type.Optional(
+      Type.Object(
+        {
+          attempt: Type.Integer({ description: "The artifacts of this and earlier attempts are deleted.", minimum: 1 }),
+          mark: Type.String({
+            description: "Value of the annotation `kruntimes.io/artifacts-deleted`.",
+            maxLength: 64,
+          }),
+        },
+        { description: "The latest deletion of artifacts before a Retry or a Skip reopened the run." },
       ),
     ),
     sources: Type.Optional(RunSources),

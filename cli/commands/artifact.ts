@@ -68,7 +68,7 @@ export const addArtifact: AddCommand = (parent, env, end) => {
   const remove = artifact
     .command("delete")
     .description(
-      "Deletes all artifacts of finished Runs or WorkflowRuns, and keeps the runs and their logs. The results of Batches stay with their Batch. The next sweep of the store frees the space, except for the artifacts that another run uses.",
+      "Deletes all artifacts of finished Runs or WorkflowRuns, and keeps the runs and their logs. A Git commit stays until the last run that uses it is deleted. The next sweep of the store frees the space, except for the artifacts that another run uses.",
     )
     .argument("<NAME...>", "names of Runs or WorkflowRuns")
     .action(async (names: string[], flags: ClusterFlags) => {

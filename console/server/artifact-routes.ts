@@ -15,6 +15,7 @@ const Lifetime = Type.Object({
   completionTime: Type.Optional(Time("End of the run. Absent while it is unfinished.")),
   deletedUpTo: Type.Optional(Type.String({ description: "Time up to which a user has deleted the artifacts." })),
   expiredArtifacts: WorkflowRunStatus.properties.expiredArtifacts,
+  deletedArtifacts: WorkflowRunStatus.properties.deletedArtifacts,
 });
 
 /** Streams artifacts from the Pod to the browser, using the caller's permissions. */

@@ -1,6 +1,8 @@
 /** Derives values from archive records. */
 
 import { lifetimeOf } from "#api/artifacts/expiry.ts";
+import { batchFilesStamp } from "#api/artifacts/stamp.ts";
+import { batchEntry } from "#api/batches/children.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -68,11 +70,13 @@ export function entriesOf(record: ArchiveRecord): string[] {
   return [...sources, ...memberReferences];
 }
 
-/** Returns the store entries that have artifacts which expire, or which a user has deleted. */
+/** Returns the store entries that have artifacts which expire, which a user has deleted, or of a batch job. */
 export function expiringEntriesOf(record: ArchiveRecord): string[] {
   const { deletedUpTo } = lifetimeOf(record.workflowRun);
+  const batchEntries = record.batches.filter(batchFilesStamp).map(({ metadata }) => batchEntry(metadata.uid));
   return membersOf(record)
     .flatMap(({ kind, object }) => ownArtifacts(kind, object))
     .filter(({ retentionSeconds }) => retentionSeconds !== undefined || deletedUpTo !== undefined)
-    .flatMap((ref) => runUidOf(ref) ?? []);
+    .flatMap((ref) => runUidOf(ref) ?? [])
+    .concat(batchEntries);
 }

@@ -1,12 +1,23 @@
 /** Decides which stored artifacts may be removed while their runs still exist. */
 
-import { type ArtifactLifetime, artifactState, callerOf, jobArtifacts } from "#api/artifacts/expiry.ts";
+import {
+  type ArtifactLifetime,
+  type ArtifactState,
+  artifactState,
+  callerOf,
+  jobArtifacts,
+  stateOfStamp,
+} from "#api/artifacts/expiry.ts";
+import { batchFilesStamp } from "#api/artifacts/stamp.ts";
+import { batchEntry } from "#api/batches/children.ts";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { parseTime } from "#util/time.ts";
+import { combiningChunkOf, indexName, isBatchFile, recordedChunkOf } from "./combined-names.ts";
 import { targetOf } from "./location.ts";
 import type { StoredRun } from "./port.ts";
 
@@ -15,6 +26,12 @@ export function ownArtifacts(kind: KindRecord, object: KubeObject): readonly Art
   if (kind === kindRecords.runs) return (object as Run).status?.artifactRefs ?? [];
   return kind === kindRecords.workflowruns ? jobArtifacts(object as WorkflowRun) : [];
 }
+
+/** In a key, stands for all files of a batch job. No status lists the files that its items have stored. */
+const allFiles = "*";
+
+/** In a key, stands for the copies of a batch job's files other than the archive that this chunk has stored. */
+const copiesApartFrom = (chunk: number): string => `*${chunk}`;
 
 /**
  * Collects what objects declare about the artifacts in some store entries. An artifact may be removed only if an object
@@ -40,8 +57,12 @@ export class ArtifactClaims {
     const ownRefs = new Set<Pick<ArtifactRef, "location">>();
     for (const ref of ownArtifacts(kind, object)) {
       ownRefs.add(ref);
-      this.#note(ref, this.#isReleased(ref, lifetime) ? this.released : this.held);
+      this.#note(
+        ref,
+        this.#isReleased(lifetime, (settled) => artifactState(ref, settled, this.#cutoff)) ? this.released : this.held,
+      );
     }
+    if (kind === kindRecords.batches) this.#addBatch(object as Batch, lifetime);
     // The inputs of a called run or a Batch come from its caller, which holds them for as long as a Retry may need
     // them.
     const isFinishedJob =
@@ -64,16 +85,35 @@ export class ArtifactClaims {
 
   /** Returns the names of an entry's artifacts that may be removed. */
   removable({ runUid, artifacts }: StoredRun): string[] {
-    return artifacts.filter((name) => this.released.has(`${runUid}/${name}`) && !this.held.has(`${runUid}/${name}`));
+    const isHeld = (name: string) => this.held.has(`${runUid}/${name}`);
+    const isFree = (name: string) => this.released.has(`${runUid}/${name}`) && !isHeld(name);
+    const finalChunk = artifacts
+      .flatMap((name) => (name.endsWith(`.${indexName}`) ? (combiningChunkOf(name) ?? []) : []))
+      .find((chunk) => isFree(copiesApartFrom(chunk)));
+    const isCopy = (name: string) => finalChunk !== undefined && combiningChunkOf(name) !== finalChunk;
+    return artifacts.filter(
+      (name) => isFree(name) || (isBatchFile(name) && !isHeld(name) && (isFree(allFiles) || isCopy(name))),
+    );
   }
 
-  #isReleased(ref: ArtifactRef, lifetime: ArtifactLifetime | undefined): boolean {
+  #addBatch(batch: Batch, lifetime: ArtifactLifetime | undefined): void {
+    const stamp = batchFilesStamp(batch);
+    const entry = batchEntry(batch.metadata.uid);
+    if (stamp === undefined || callerOf(batch) === undefined || !this.#entries.has(entry)) return;
+    const isReleased = this.#isReleased(lifetime, (settled) => stateOfStamp(stamp, settled, this.#cutoff));
+    (isReleased ? this.released : this.held).add(`${entry}/${allFiles}`);
+    // Any other Batch can run its failed items again, and then combines the files of its segments again.
+    const chunk = batch.status?.phase === "Succeeded" ? recordedChunkOf(batch.status.ledger ?? {}) : undefined;
+    if (chunk !== undefined) this.released.add(`${entry}/${copiesApartFrom(chunk)}`);
+  }
+
+  #isReleased(lifetime: ArtifactLifetime | undefined, stateIn: (lifetime: ArtifactLifetime) => ArtifactState): boolean {
     if (lifetime?.completionTime === undefined) return false;
     const { deletedUpTo, ...undeleted } = lifetime;
     // In the cluster, a deletion names the run's end, and conflicts with a Retry. In the archive, it can race with a
     // Retry.
     const isSettled = deletedUpTo === lifetime.completionTime || (parseTime(deletedUpTo) ?? 0) <= this.#cutoff;
-    return artifactState(ref, isSettled ? lifetime : undeleted, this.#cutoff) !== "Available";
+    return stateIn(isSettled ? lifetime : undeleted) !== "Available";
   }
 
   #note(ref: Pick<ArtifactRef, "location">, keys: Set<string>): void {

@@ -4,6 +4,7 @@
  * indexes. If the Batch keeps files, a second artifact has the concatenated contents of the files that the segment's
  * results list.
  */
+
 import { batchEntry } from "#api/batches/children.ts";
 import { packIndexes, unpackIndexes } from "#api/batches/packed-indexes.ts";
 import type { ArtifactStore, ArtifactTarget } from "#stores/port.ts";
@@ -21,7 +22,7 @@ export interface Segment extends SegmentHeader {
   readonly lines: Buffer;
 }
 
-const targetOf = (batchUid: string, number: number): ArtifactTarget => ({
+const segmentTarget = (batchUid: string, number: number): ArtifactTarget => ({
   runUid: batchEntry(batchUid),
   name: `${number}.jsonl`,
 });
@@ -29,6 +30,12 @@ const targetOf = (batchUid: string, number: number): ArtifactTarget => ({
 export const filesTarget = (batchUid: string, segment: number): ArtifactTarget => ({
   runUid: batchEntry(batchUid),
   name: `${segment}.files`,
+});
+
+/** The number keeps a chunk that was given up from replacing the recorded artifacts. */
+export const combinedTarget = (batchUid: string, chunk: number, name: string): ArtifactTarget => ({
+  runUid: batchEntry(batchUid),
+  name: `${chunk}.combined.${name}`,
 });
 
 export async function putSegment(
@@ -43,7 +50,7 @@ export async function putSegment(
     yield* [Buffer.from(`${header}\n`), lines.subarray(0, -1)];
   }
   const maxBytes = header.length + lines.length;
-  await store.put(targetOf(batchUid, number), bytes(), { maxBytes, ...(signal && { signal }) });
+  await store.put(segmentTarget(batchUid, number), bytes(), { maxBytes, ...(signal && { signal }) });
 }
 
 /** Reads a segment. Its lines are empty unless `needsLines` returns true for its header. */
@@ -53,7 +60,7 @@ export async function readSegment(
   number: number,
   needsLines: (header: SegmentHeader, sizeBytes: number) => boolean,
 ): Promise<Segment> {
-  const opened = await store.open(store.locate(targetOf(batchUid, number)));
+  const opened = await store.open(store.locate(segmentTarget(batchUid, number)));
   const parts: Uint8Array[] = [];
   let header: SegmentHeader | undefined;
   try {

@@ -50,7 +50,7 @@ export function isRunUid(text: string): boolean {
 }
 
 /**
- * Whether an entry holds the source of a Workflow. Agents up to 0.3.0 do not know which sources are in use. Their
+ * Whether an entry holds an uploaded folder or a Git commit. Agents up to 0.3.0 do not know which sources are in use. Their
  * sweeps skip these entries, because a UID has no underscore.
  */
 export const isSourceEntry = (entry: string): boolean => /^source_[0-9a-f]{1,48}$/.test(entry);

@@ -3,8 +3,10 @@
  * store's owner and the digest. The rules for ownership therefore apply unchanged, and two namespaces never share an
  * upload, even if it has the same content.
  */
+
 import { createHash } from "node:crypto";
 import { type UploadRef, type UploadRequest, type UploadResponse, uploadPartBytes } from "#api/artifacts/upload-api.ts";
+import { measure } from "#stores/measure.ts";
 import { encodeOwner, readableMarkers } from "#stores/owner.ts";
 import {
   ArtifactInvalidError,
@@ -12,6 +14,8 @@ import {
   ArtifactMissingError,
   type ArtifactStore,
   type ArtifactTarget,
+  type PutOptions,
+  type StoredArtifact,
 } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
 import { sha256 } from "#util/hash.ts";
@@ -78,6 +82,27 @@ export async function receiveUpload(store: ArtifactStore, { part, ...upload }: U
   await store.put(partTarget(store, upload, offset), only(data), { maxBytes: uploadPartBytes });
   const end = offset + data.length;
   return { nextOffset: end < upload.sizeBytes ? end : await join(store, upload) };
+}
+
+/**
+ * Stores a source like an uploaded folder, unless the namespace already has the same content.
+ *
+ * @param read yields the same bytes in each call
+ */
+export async function putSource(
+  store: ArtifactStore,
+  read: () => AsyncIterable<Uint8Array>,
+  options: PutOptions,
+): Promise<StoredArtifact> {
+  const measured = measure("the source", read(), options);
+  for await (const _ of measured.bytes) {
+    // only the digest and the size matter
+  }
+  const { digest, sizeBytes } = measured.result();
+  const source = { digest, sizeBytes, purpose: "WorkflowSource" } as const;
+  const target = destinationOf(store, source);
+  if (await reuse(store, source)) return { location: store.locate(target).location, digest, sizeBytes };
+  return store.put(target, verified(read(), source), { ...options, expectedBytes: sizeBytes, preview: undefined });
 }
 
 /**

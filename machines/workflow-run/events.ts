@@ -67,6 +67,7 @@ export type WorkflowRunEvent =
       type: "RETRY";
       rootAttempt?: number;
       expiredArtifacts?: updates.ExpiredArtifacts;
+      deletedArtifacts?: updates.DeletedArtifacts;
       jobs: Record<string, JobStatus>;
       inputs?: Record<string, unknown>;
       displayName?: string;

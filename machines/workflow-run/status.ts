@@ -177,6 +177,7 @@ export function timeOut(
 /** The reason that a run reports for each kind of shutdown. */
 const shutdownReasons = { Stop: "Stopped", Terminate: "Terminated" } as const;
 export type ExpiredArtifacts = NonNullable<WorkflowRunFields["expiredArtifacts"]>;
+export type DeletedArtifacts = NonNullable<WorkflowRunFields["deletedArtifacts"]>;
 export type Shutdown = keyof typeof shutdownReasons;
 
 /** Records a shutdown request. An existing reason is kept, so a run that timed out still reports TimedOut. */
@@ -233,6 +234,7 @@ export function retry(
   nextAttempt: {
     rootAttempt?: number;
     expiredArtifacts?: ExpiredArtifacts;
+    deletedArtifacts?: DeletedArtifacts;
     jobs: Jobs;
     inputs?: Record<string, unknown>;
     displayName?: string;
@@ -261,6 +263,7 @@ export function retry(
     ...(trigger && { trigger }),
     ...(nextAttempt.rootAttempt && { rootAttempt: nextAttempt.rootAttempt }),
     ...(nextAttempt.expiredArtifacts && { expiredArtifacts: nextAttempt.expiredArtifacts }),
+    ...(nextAttempt.deletedArtifacts && { deletedArtifacts: nextAttempt.deletedArtifacts }),
     attempt: (fields.attempt ?? 1) + 1,
     startTime: timestamp(now),
     jobs,

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { gitSourceArtifact } from "#api/sources/git.ts";
 import { runLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
 import { prepareRun } from "#files/runs.ts";
@@ -366,4 +367,20 @@ test("a program cannot use the name of a Git source, which would keep its artifa
   const { files, collect } = await setup();
   await files.writeFile(`${dir}/kruntimes-git-source`, bytes("data"));
   await expect(collect()).rejects.toThrow("is reserved");
+});
+
+test("fetches of the same files share one copy, whenever they were checked out", async () => {
+  const { store, request } = await setup();
+  async function fetch(runUid: string, time: number, content: string) {
+    const files = new MemoryFiles({ root: "/workspace", now: () => time });
+    await files.makeDirectory(`${dir}/${gitSourceArtifact}`);
+    await files.writeFile(`${dir}/${gitSourceArtifact}/file`, bytes(content));
+    const [ref] = await collectArtifacts(files, store, { ...request, runUid, isSource: true });
+    return ref ?? expect.unreachable();
+  }
+  const first = await fetch("u1", 1e9, "one");
+  expect(await fetch("u2", 2e9, "one")).toEqual(first);
+  expect((await fetch("u3", 2e9, "two")).location).not.toEqual(first.location);
+  expect(await store.stat(first)).toEqual({ sizeBytes: first.sizeBytes });
+  expect(await Array.fromAsync(store.list())).toHaveLength(2);
 });

@@ -4,23 +4,26 @@ import { gitSourceArtifact } from "#api/sources/git.ts";
 import { checkArtifactName } from "#api/validation/paths.ts";
 import { type Entry, type Files, isFilesError } from "#files/port.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
-import { maxPackedBytes, packDirectory } from "#runtime/artifacts/pack.ts";
+import { maxPackedBytes, packDirectory, withoutTimes } from "#runtime/artifacts/pack.ts";
 import { type Retention, retentionOf } from "#runtime/artifacts/retention.ts";
 import { movedMarker } from "#runtime/artifacts/unstored.ts";
 import { EntryBudget, plainKind, walkArtifact } from "#runtime/artifacts/walk.ts";
 import { type ArtifactLimits, showBytes } from "#stores/artifact-limits.ts";
 import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import { putSource } from "#stores/uploads.ts";
 import { timestamp } from "#util/time.ts";
 
 export interface CollectRequest {
   /** The directory in KRUNTIME_ARTIFACTS_DIR. */
   readonly directory: string;
   readonly runUid: string;
+  /** Is copied to each reference. */
+  readonly runAttempt?: number | undefined;
   /** Name of the Runtime, for messages. */
   readonly runtime: string;
   readonly limits: ArtifactLimits;
-  /** Whether the directory has a Git source, instead of the results of a program. */
+  /** Whether the directory has a Git source, instead of the results of a program. Runs share equal sources. */
   readonly isSource?: boolean;
   /** By default, the artifacts do not expire. */
   readonly retention?: Retention;
@@ -146,27 +149,29 @@ async function examine(
 async function storeOne(
   files: Files,
   store: ArtifactStore,
-  { directory, runUid, limits, retention, now, signal }: CollectRequest,
+  { directory, runUid, runAttempt, limits, isSource, retention, now, signal }: CollectRequest,
   { name, type, mode, modifiedAt, sizeBytes }: FoundArtifact,
   left: number,
 ): Promise<ArtifactRef> {
   const path = `${directory}/${name}`;
   const label = `artifact "${name}"`;
   const retentionSeconds = retention && (await retentionOf(files, directory, name, retention));
+  const walk = () => walkArtifact(files, path, limits.tree, label);
   const read = () =>
     type === "File"
       ? readFile(files, path, label)
-      : packDirectory(files, path, walkArtifact(files, path, limits.tree, label), label);
+      : packDirectory(files, path, isSource ? withoutTimes(walk()) : walk(), label);
   const maxBytes = Math.min(limits.artifactBytes, left);
   const exceeded = () => (left < limits.artifactBytes ? allTooLarge(limits) : tooLarge(name, limits));
   if (type === "File" && sizeBytes > maxBytes) throw exceeded();
   const bytes = () => count(read(), maxBytes, exceeded);
-  const stored = await store.put({ runUid, name }, bytes(), {
+  const options = {
     maxBytes,
     expectedBytes: Math.min(sizeBytes, maxBytes),
     ...(type === "Directory" && { preview: bytes }),
     ...(signal && { signal }),
-  });
+  };
+  const stored = await (isSource ? putSource(store, bytes, options) : store.put({ runUid, name }, bytes(), options));
   return {
     name,
     driver: store.driver,
@@ -179,6 +184,7 @@ async function storeOne(
     ...(type === "File" && (mode & 0o111) !== 0 && { executable: true }),
     ...(type === "File" && modifiedAt >= 0 && modifiedAt < endOfTime && { modifiedAt: timestamp(modifiedAt) }),
     createdAt: timestamp(now()),
+    ...(runAttempt && { runAttempt }),
     ...(retentionSeconds !== undefined && { retentionSeconds }),
   };
 }

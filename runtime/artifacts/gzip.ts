@@ -7,7 +7,7 @@ import { constants, crc32, deflateRaw, deflateRawSync } from "node:zlib";
 import { rechunk } from "#util/rechunk.ts";
 import { TaskWindow } from "#util/task-window.ts";
 
-const chunkBytes = 1024 * 1024;
+export const chunkBytes = 1024 * 1024;
 const concurrentChunks = 3;
 const sampleCount = 16;
 const sampleBytes = 256;
@@ -20,7 +20,10 @@ const header = Buffer.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3);
 const emptyFinalBlock = Buffer.of(3, 0);
 const deflate = promisify(deflateRaw);
 
-/** The same bytes always give the same result, however the source divides them. It can reuse its buffers. */
+/**
+ * The same bytes always give the same result, however the source divides them. The source can reuse its buffers.
+ * Yields the header, one part for each chunk, and the trailer.
+ */
 export async function* gzip(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let checksum = 0;
   let length = 0;

@@ -11,8 +11,14 @@ import { mapAhead } from "#util/task-window.ts";
 const padding = Buffer.alloc(blockBytes);
 const paddingAfter = (size: number): Uint8Array => padding.subarray(0, (blockBytes - (size % blockBytes)) % blockBytes);
 
-const fileHeader = ({ path, info }: TreeEntry, size: number, modifiedAt: number): Uint8Array =>
-  tarHeader({ path, type: "File", mode: (info.mode & 0o111) === 0 ? 0o644 : 0o755, size, modifiedAt });
+const fileHeader = ({ path, info, omitsTime }: TreeEntry, size: number, modifiedAt: number): Uint8Array =>
+  tarHeader({
+    path,
+    type: "File",
+    mode: (info.mode & 0o111) === 0 ? 0o644 : 0o755,
+    size,
+    modifiedAt: omitsTime ? 0 : modifiedAt,
+  });
 
 const isSmallFile = ({ type, info }: TreeEntry): boolean => type === "File" && info.sizeBytes <= smallFiles.maxBytes;
 
@@ -28,6 +34,11 @@ export function packDirectory(
   label: string,
 ): AsyncIterable<Uint8Array> {
   return collectingArchive(gzip(tarStream(files, directory, entries, label)));
+}
+
+/** Makes an archive independent of the time at which its files were written. They get the time of their unpacking. */
+export async function* withoutTimes(entries: AsyncIterable<TreeEntry>): AsyncGenerator<TreeEntry> {
+  for await (const entry of entries) yield { ...entry, omitsTime: true };
 }
 
 /** Returns an upper bound for the bytes that an entry adds to an archive, with its headers and the overhead of gzip. */

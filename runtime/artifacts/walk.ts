@@ -7,6 +7,8 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 import { isInside } from "#util/paths.ts";
 
 export interface TreeEntry {
+  /** Whether an archive leaves out the modification time. */
+  readonly omitsTime?: true;
   /** Path below the directory that was walked. */
   readonly path: string;
   readonly type: "File" | "Directory" | "SymbolicLink";

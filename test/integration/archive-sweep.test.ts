@@ -34,7 +34,7 @@ function sweep(
   const store = {
     ...fixture.store,
     async *list() {
-      for (let n = 0; n < count; n++) yield { runUid: `${n}`, modifiedAt: 0 };
+      for (let n = 0; n < count; n++) yield { runUid: `${n}`, modifiedAt: 0, artifacts: [] };
     },
     delete: async (entry: string) => void deleted.push(entry),
   };

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, test } from "vitest";
 import { isArchived } from "#api/archive/state.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { batches, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { eventually } from "#system/testing/eventually.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "#test/integration/support/cluster.ts";
@@ -81,7 +81,7 @@ test.concurrent(
     expect(await krt(command)).toMatchObject({ code: 0 });
     expect((await ended("expiring", 2)).status).toMatchObject({
       phase: "Succeeded",
-      expiredArtifacts: [{ retentionSeconds: expect.toSatisfy((seconds) => seconds >= 2) }],
+      expiredArtifacts: [{ attempt: 1, retentionSeconds: expect.toSatisfy((seconds) => seconds >= 2) }],
     });
   },
 );
@@ -125,7 +125,11 @@ test.concurrent.for(["cluster", "archive"])(
     expect((await krt(`logs workflowrun/${name}`)).out).toContain(`wrote ${name}`);
 
     expect(await krt(`workflow retry ${name} --job build`)).toMatchObject({ code: 0 });
-    expect((await ended(name, 2)).status?.phase).toBe("Succeeded");
+    expect((await ended(name, 2)).status).toMatchObject({
+      phase: "Succeeded",
+      deletedArtifacts: { attempt: 1 },
+      jobs: { build: { artifacts: { [name]: { runAttempt: 2 } } } },
+    });
     expect((await krt(`artifact list ${name}`)).out).not.toContain("deleted");
   },
 );
@@ -164,6 +168,7 @@ test.concurrent.for([
     expect(await krt(`workflow retry ${name} --job call`)).toMatchObject({ code: 0 });
     const call = (await ended(name, 2)).status?.jobs?.call;
     const { status } = await cluster.client.of(workflowRuns).get({ namespace, name: call?.workflowRunName ?? "" });
+    expect(status?.jobs?.build?.artifacts?.z?.runAttempt).toBe(2);
     expect({ attempt: call?.attempt, build: status?.jobs?.build?.phase }).toEqual({ attempt: 2, build: "Succeeded" });
   },
 );
@@ -191,4 +196,43 @@ test.concurrent("a Retry does not renew the expired file of a failed step", asyn
   await expect.poll(() => stored("lone-*"), polling).toEqual([]);
   expect(await krt("workflow retry lone")).toMatchObject({ code: 0 });
   expect((await krt("artifact list lone")).out).toMatch(/lone-report .* expired$/m);
+});
+
+/** Returns the names that the store has for a run's batch job, apart from its results. */
+async function batchFiles({ status }: WorkflowRun): Promise<() => string[]> {
+  const { metadata } = await cluster.get(batches, status?.jobs?.bill?.batchName ?? "");
+  const pattern = `**/runs/batch-${metadata.uid}/artifacts/*.{files,combined.*}`;
+  return () =>
+    globSync(pattern, { cwd: dirname(cluster.cluster.kubeconfig) })
+      .map((path) => basename(path).replace(/^\d+\./, ""))
+      .sort();
+}
+
+test.concurrent("a batch job's files are stored once, until a user deletes them", slow, async ({ expect }) => {
+  const batch = { items: '["a", "b"]', artifacts: true, run: 'echo "$1" > "$1.pdf"' };
+  await cluster.create(workflowRuns, workflowRun("invoices", { bill: { "runs-on": "unchanged", batch } }));
+  const files = await batchFiles(await ended("invoices"));
+  await expect.poll(files, polling).toEqual(["combined.files", "combined.index", "combined.results.jsonl"]);
+  await leaveCluster("invoices");
+  expect(await krt("artifact delete invoices")).toMatchObject({ code: 0 });
+  expect((await krt("artifact list invoices")).out).toMatch(/^bill\/files .* deleted$/m);
+  await expect.poll(files, polling).toEqual([]);
+});
+
+test.concurrent("the files of a failed batch job expire, and then all items run again", slow, async ({ expect }) => {
+  const run = 'echo "$1" > "$1.pdf"; [ "$1" = a ] || [ "$ATTEMPT" = 2 ]';
+  const bill = {
+    "runs-on": "bash",
+    env: { ATTEMPT: "${{ run.attempt }}" },
+    batch: { items: '["a", "b"]', artifacts: true, run },
+  };
+  await cluster.create(workflowRuns, workflowRun("failing", { bill }));
+  const files = await batchFiles(await ended("failing"));
+  await expect.poll(files, polling).toEqual([]);
+  const { out, err } = await krt("workflow retry failing --failed-items");
+  expect(out + err).toContain("all items run");
+  expect((await ended("failing", 2)).status?.jobs?.bill).toMatchObject({
+    phase: "Succeeded",
+    artifacts: { files: { runAttempt: 2, retentionSeconds: 2 } },
+  });
 });

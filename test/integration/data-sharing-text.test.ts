@@ -205,6 +205,7 @@ test("the specification's Workflow matches the example, runs, and has the specif
       digest: expect.stringMatching(/^sha256:[0-9a-f]{64}$/),
       contentType: "application/gzip",
       createdAt: expect.any(String),
+      runAttempt: 1,
     },
   });
   expect(build?.steps?.map(({ name, outputs }) => ({ name, outputs }))).toEqual([

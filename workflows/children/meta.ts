@@ -1,3 +1,6 @@
+import { callerOf } from "#api/artifacts/expiry.ts";
+import { runAttemptOf } from "#api/artifacts/stamp.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { NewMeta } from "#api/meta.ts";
@@ -5,6 +8,7 @@ import { labelValue } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { controllerReference } from "#kube/builtin.ts";
+import { parseDuration } from "#util/duration.ts";
 
 /** The owners of a WorkflowRun's child. */
 export interface Ownership {
@@ -59,6 +63,19 @@ export function shareAnnotations({ metadata }: WorkflowRun): Record<string, stri
     ...(submitter !== undefined && { [annotations.submitter]: submitter }),
     [annotations.shareGroup]: metadata.annotations?.[annotations.shareGroup] || metadata.uid,
   };
+}
+
+/** Returns the annotation from which a child's artifacts get their `runAttempt`. */
+export function attemptAnnotation(owner: WorkflowRun): Record<string, string> {
+  const { status } = owner;
+  const runAttempt = callerOf(owner) ? (status?.rootAttempt ?? runAttemptOf(owner)) : (status?.attempt ?? 1);
+  return runAttempt === undefined ? {} : { [annotations.runAttempt]: String(runAttempt) };
+}
+
+/** Returns the annotation that gives all files of a batch job one retention, although different Pods store them. */
+export function retentionAnnotation(runtime: Runtime | undefined): Record<string, string> {
+  const retentionMs = parseDuration(runtime?.spec.artifactStore?.artifactRetention);
+  return retentionMs ? { [annotations.retentionSeconds]: String(Math.ceil(retentionMs / 1000)) } : {};
 }
 
 /**

@@ -92,7 +92,7 @@ test("a child Run belongs to its WorkflowRun, has its labels, its workspace and 
     metadata: {
       name: expect.stringMatching(/^nightly-1-job-a-step-b-[0-9a-f]{8}$/),
       namespace: "ci",
-      annotations: { "kruntimes.io/share-group": owner.metadata.uid },
+      annotations: { "kruntimes.io/share-group": owner.metadata.uid, "kruntimes.io/run-attempt": "1" },
       labels: {
         "kruntimes.io/runtime": "bash",
         "workflows.kruntimes.io/workflow": "nightly",

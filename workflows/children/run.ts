@@ -15,7 +15,7 @@ import { withWorkingDirectoryInPath } from "../script/python-path.ts";
 import { embeddedValues } from "../values/embedded-values.ts";
 import { type Env, scriptVariables, type ValueOrigins } from "../values/env.ts";
 import { deniedNodeOptions } from "../webhooks/untrusted-text.ts";
-import { childMeta, shareAnnotations } from "./meta.ts";
+import { attemptAnnotation, childMeta, shareAnnotations } from "./meta.ts";
 
 export interface ChildRunInput extends ValueOrigins {
   readonly owner: WorkflowRun;
@@ -124,6 +124,7 @@ export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env"
       ...childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: parent }),
       annotations: {
         ...shareAnnotations(owner),
+        ...attemptAnnotation(owner),
         ...(sequence > 0 && { [annotations.sequence]: `${sequence}` }),
         ...(input.queueTime !== undefined && { [annotations.queueTime]: input.queueTime }),
         ...(handoffSeconds > 0 && { [annotations.handoffSeconds]: `${handoffSeconds}` }),

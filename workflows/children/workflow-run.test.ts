@@ -23,6 +23,10 @@ test("a called Workflow keeps the submitter and the share group of the outermost
   const child = buildChild({}, { owner: { ...owner, metadata: { ...owner.metadata, annotations } } });
   const grandchild = buildChild({}, { owner: { ...child, metadata: { ...child.metadata, uid: "2" } } });
   for (const { metadata } of [child, grandchild]) {
-    expect(metadata.annotations).toEqual({ "kruntimes.io/submitter": "alice", "kruntimes.io/share-group": "1" });
+    expect(metadata.annotations).toEqual({
+      "kruntimes.io/submitter": "alice",
+      "kruntimes.io/share-group": "1",
+      "kruntimes.io/run-attempt": "1",
+    });
   }
 });

@@ -6,7 +6,7 @@ import { childWorkflowRunName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import type { InputValue } from "../inputs/inputs.ts";
-import { childMeta, shareAnnotations } from "./meta.ts";
+import { attemptAnnotation, childMeta, shareAnnotations } from "./meta.ts";
 
 export interface ChildWorkflowRunInput {
   readonly owner: WorkflowRun;
@@ -35,7 +35,7 @@ export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun>
     kind: workflowRuns.kind,
     metadata: {
       ...childMeta(childWorkflowRunNameOf(input), "workflow-job", { owner, job, jobAttempt }),
-      annotations: shareAnnotations(owner),
+      annotations: { ...shareAnnotations(owner), ...attemptAnnotation(owner) },
     },
     spec: {
       workflowRef: { name: workflow },

@@ -3,6 +3,7 @@
  * *reopened*, and all other jobs are *kept*. A reopened job can still keep part of its work: its finished steps, its
  * Batch or its child run.
  */
+import type { ArtifactLifetime } from "#api/artifacts/expiry.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KeptSteps, Reopening } from "#machines/job/status.ts";
@@ -17,6 +18,7 @@ export type RetryOptions = NonNullable<WorkflowActionSpec["retry"]>;
 export interface FamilyContext extends EarlierWork {
   /** The new attempt of the top-level run. */
   readonly rootAttempt: number;
+  readonly rootLifetime: ArtifactLifetime;
   readonly now: number;
 }
 

@@ -1,4 +1,7 @@
 /** Selects the jobs with `batch` that run only their failed items in a Retry. */
+import { stateOfStamp } from "#api/artifacts/expiry.ts";
+import { batchFilesStamp } from "#api/artifacts/stamp.ts";
+import type { Batch } from "#api/kinds/batch.ts";
 import type { Reopening } from "#machines/job/status.ts";
 import { usesInputs } from "#workflows/inputs/input-use.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
@@ -23,10 +26,20 @@ export function keptBatchesOf(context: AttemptContext): AttemptPlan["keptBatches
     for (const key of [id, ...instanceKeys(jobs, id)]) {
       const name = memberOf(jobs, key)?.batchName;
       if (name === undefined || (rerun !== "all" && !rerun.some(({ from, runs }) => from === key && runs))) continue;
-      const { spec, status } = batches.find(({ metadata }) => metadata.name === name) ?? {};
-      const isOpen = (status?.phase === "Failed" || status?.phase === "Cancelled") && !spec?.cancel;
-      kept.set(key, hasSameWork && keepsId(key) && isOpen ? { name, attempt: (status.attempt ?? 1) + 1 } : undefined);
+      const batch = batches.find(({ metadata }) => metadata.name === name);
+      const attempt = batch && hasSameWork && keepsId(key) ? nextAttemptOf(batch, context) : undefined;
+      kept.set(key, attempt === undefined ? undefined : { name, attempt });
     }
   }
   return kept;
+}
+
+/** Returns undefined if the Batch cannot continue. Its next attempt would need the files of the successful items. */
+function nextAttemptOf(batch: Batch, { rootLifetime, now }: AttemptContext): number | undefined {
+  const { spec, status } = batch;
+  const isOpen = (status?.phase === "Failed" || status?.phase === "Cancelled") && !spec.cancel;
+  if (!isOpen) return undefined;
+  const stamp = batchFilesStamp(batch);
+  const hasFiles = stamp === undefined || stateOfStamp(stamp, rootLifetime, now) === "Available";
+  return hasFiles ? (status.attempt ?? 1) + 1 : undefined;
 }

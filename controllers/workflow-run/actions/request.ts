@@ -1,3 +1,4 @@
+import { lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { ActionHistoryEntry, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
@@ -88,7 +89,7 @@ export function requestOf(action: WorkflowAction, target: ActionTarget, snapshot
     authors: authorsOf(run, target.root),
   };
   const current = { ...run, status: workflowRunStatus(snapshot) };
-  const next = { ...target, rootAttempt: nextNumber(current) };
+  const next = { ...target, rootAttempt: nextNumber(current), rootLifetime: lifetimeOf(current) };
   let planned: RetryResult | undefined;
   return {
     ...target,

@@ -1,9 +1,10 @@
-import { lifetimeOf, recordExpiry } from "#api/artifacts/expiry.ts";
+import { lifetimeOf, recordDeletion, recordExpiry } from "#api/artifacts/expiry.ts";
 import { type Settled, step } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { withChangeNotice } from "#workflows/retry/change-notice.ts";
 import { planIn, type RunContext } from "../run/context.ts";
 import { retryByCaller } from "../run/family.ts";
+import { nextNumber } from "./attempt.ts";
 import { atEveryDepth, describeAttempt } from "./describe-attempt.ts";
 import { planRetry, type RetryResult } from "./plan-attempt.ts";
 import type { ActionRequest, Applied } from "./request.ts";
@@ -22,12 +23,14 @@ export function retry(request: ActionRequest): Applied {
 
 /** Reopens a finished child run whose calling job is being retried. Returns undefined for any other run. */
 export function retryWithCaller(context: RunContext, snapshot: WorkflowRunSnapshot): Reopened | undefined {
-  const { parent, run, source, earlierWork, now } = context;
+  const { parent, run, root, source, earlierWork, now } = context;
   const call = retryByCaller(parent, run);
-  if (call === undefined || !snapshot.hasTag("terminal") || source.kind === "unavailable") return undefined;
+  if (call === undefined || root === undefined || !snapshot.hasTag("terminal") || source.kind === "unavailable")
+    return undefined;
   const plan = planIn(source);
   const { rootAttempt } = call;
-  const planned = plan && planRetry(run, plan, call, undefined, { ...earlierWork, rootAttempt, now });
+  const family = { ...earlierWork, rootAttempt, rootLifetime: lifetimeOf(root), now };
+  const planned = plan && planRetry(run, plan, call, undefined, family);
   // The caller waits for this attempt, so a run that has lost its definition also begins it, and then fails.
   return reopenRun(
     { run, snapshot, now },
@@ -46,10 +49,13 @@ export function reopenRun(
   return step(workflowRunMachine, snapshot, { type: "RETRY", ...attempt, ...asSpec, now });
 }
 
-/** Records which artifacts have expired, in the top-level run that a Retry or a Skip reopens. */
+/** Records which artifacts have expired or were deleted, in the top-level run that a Retry or a Skip reopens. */
 export function expiryFields({ run, now }: ActionRequest) {
-  const expiredArtifacts = recordExpiry(lifetimeOf(run), now);
-  return expiredArtifacts && { expiredArtifacts };
+  const lifetime = lifetimeOf(run);
+  const attempt = nextNumber(run) - 1;
+  const expiredArtifacts = recordExpiry(lifetime, attempt, now);
+  const deletedArtifacts = recordDeletion(lifetime, attempt);
+  return { ...(expiredArtifacts && { expiredArtifacts }), ...(deletedArtifacts && { deletedArtifacts }) };
 }
 
 export function acceptedRetry({ retryResult }: ActionRequest): RetryResult & { readonly ok: true } {

@@ -1,5 +1,6 @@
 /** The child of a job with `batch`. */
 
+import { batchFilesStamp } from "#api/artifacts/stamp.ts";
 import { hasBatchEnded } from "#api/batches/children.ts";
 import { listOfText } from "#api/batches/item-text.ts";
 import type { Batch } from "#api/kinds/batch.ts";
@@ -9,7 +10,7 @@ import { whyNeverFits } from "#api/runtimes/spec.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { ChildProgress } from "#machines/job-workflow/machine.ts";
 import { resolveReference } from "#workflows/artifacts/artifacts.ts";
-import { childMeta, shareAnnotations } from "#workflows/children/meta.ts";
+import { attemptAnnotation, childMeta, retentionAnnotation, shareAnnotations } from "#workflows/children/meta.ts";
 import { formatErrors } from "#workflows/compile/field-error.ts";
 import { runtimeName } from "#workflows/compile/runtime-name.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -100,7 +101,10 @@ function buildBatch(
   const owner = context.run;
   const identity = { owner, job: context.job.id, jobAttempt: attempt, runtime: runtime.value };
   const batch = {
-    metadata: { ...childMeta(batchName, "workflow-job", identity), annotations: shareAnnotations(owner) },
+    metadata: {
+      ...childMeta(batchName, "workflow-job", identity),
+      annotations: { ...shareAnnotations(owner), ...attemptAnnotation(owner), ...retentionAnnotation(found) },
+    },
     spec: {
       ...work.settings,
       ...(resolvedResources.resources && { resources: resolvedResources.resources }),
@@ -115,14 +119,17 @@ function buildBatch(
   return { ok: true, child: batch };
 }
 
-function endOfBatch({ metadata, spec, status }: Batch, job: JobFields, isStopping: boolean): ChildResult | undefined {
+function endOfBatch(batch: Batch, job: JobFields, isStopping: boolean): ChildResult | undefined {
+  const { metadata, spec, status } = batch;
   if (status === undefined || !hasBatchEnded(status.phase)) return undefined;
   const { phase, reason = "", message = "", attempt = 1, succeeded = 0, failed = 0, ledger } = status;
   // After a Retry of the failed items, the Batch shows its previous result until its next attempt begins.
   const canContinue = phase !== "Succeeded" && !spec.cancel && !isStopping;
   const continued = job.opened?.batch;
   if (canContinue && continued?.name === metadata.name && attempt < continued.attempt) return undefined;
-  const artifacts = ledger?.artifacts && Object.fromEntries(ledger.artifacts.map((ref) => [ref.name, ref]));
+  const stamp = batchFilesStamp(batch);
+  const artifacts =
+    ledger?.artifacts && Object.fromEntries(ledger.artifacts.map((ref) => [ref.name, { ...ref, ...stamp }]));
   const outputs: Record<(typeof batchOutputs)[number], string> = {
     batch: metadata.name,
     succeeded: String(succeeded),

@@ -17,6 +17,8 @@ interface Adoption {
   /** The jobs of the new run, which are all waiting. */
   readonly jobs: Jobs;
   readonly earlier: WorkflowRun;
+  /** The attempt of the new run. */
+  readonly runAttempt: number;
   readonly now: number;
 }
 
@@ -32,10 +34,20 @@ export function adoptJobs({ jobs: decisions, set }: ReusePlan, adoption: Adoptio
   return next;
 }
 
-function adoptEvent(key: string, { earlier: { metadata, status } }: Adoption) {
-  const result = memberOf(status?.jobs, key) ?? newJob();
+function adoptEvent(key: string, { earlier: { metadata, status }, runAttempt }: Adoption) {
+  const result = inAttempt(memberOf(status?.jobs, key) ?? newJob(), runAttempt);
   const origin: JobOrigin = result.origin ?? { name: metadata.name, uid: metadata.uid };
   return { type: "ADOPT", result, origin } as const;
+}
+
+/** The attempts of the earlier run mean nothing to the deletions and expiries that the new run records. */
+function inAttempt(job: JobStatus, runAttempt: number): JobStatus {
+  if (job.artifacts === undefined) return job;
+  const artifacts = Object.entries(job.artifacts).map(([name, ref]) => [
+    name,
+    { ...ref, ...(ref.runAttempt && { runAttempt }) },
+  ]);
+  return { ...job, artifacts: Object.fromEntries(artifacts) };
 }
 
 function adoptWhole(job: JobPlan, adoption: Adoption): Jobs {

@@ -103,5 +103,6 @@ function observePlan({ current, earlier }: Runs, reuse: ReuseStatus, now: number
   if (!result.ok) return { problem: result.message, now };
 
   const planned = { ...reuse, jobs: result.jobs, ...(source.files.length > 0 && { changedFiles: [...source.files] }) };
-  return { plan: { reuse: planned, jobs: adoptJobs(result, { plan, jobs, earlier: earlier.run, now }) }, now };
+  const adoption = { plan, jobs, earlier: earlier.run, runAttempt: run.status?.attempt ?? 1, now };
+  return { plan: { reuse: planned, jobs: adoptJobs(result, adoption) }, now };
 }

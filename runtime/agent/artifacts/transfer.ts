@@ -1,5 +1,6 @@
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import { secondsPerDay } from "#api/artifacts/retention.ts";
+import { runAttemptOf } from "#api/artifacts/stamp.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { agentLostAfterMs, deadlineOf } from "#api/runs/spec.ts";
@@ -148,6 +149,7 @@ export async function upload(
     isUrgent,
     directory: layout.artifacts,
     runUid: run.metadata.uid,
+    runAttempt: runAttemptOf(run),
     runtime: deps.self.runtime,
     ...storageRules(run, deps),
     stored: new Map<string, ArtifactRef>(),
@@ -188,7 +190,7 @@ export async function upload(
   }
 }
 
-/** A source keeps its symbolic links, and does not expire. */
+/** A source keeps its symbolic links, is shared by Runs, and does not expire. */
 function storageRules(run: Run, deps: AgentDeps): Pick<CollectRequest, "limits" | "retention" | "isSource"> {
   const limits = deps.artifactLimits;
   if (run.spec.mode?.task?.storeSource === undefined) return { limits, retention: retentionFor(run, deps) };

@@ -1,7 +1,6 @@
 /** Stores the results and the files of all items of a Batch as two ordinary artifacts. */
+
 import { createHash } from "node:crypto";
-import { constants, createGzip } from "node:zlib";
-import { batchEntry } from "#api/batches/children.ts";
 import { ClaimedPaths } from "#api/batches/claimed-paths.ts";
 import { maxArtifactPathBytes } from "#api/batches/limits.ts";
 import type { ItemFile, ItemResult } from "#api/gateway/batches.ts";
@@ -10,14 +9,15 @@ import type { ChunkSpec } from "#api/kinds/chunk.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import type { ArtifactLimits } from "#stores/artifact-limits.ts";
-import { filesTarget } from "#stores/batch-results.ts";
+import { combinedTarget, filesTarget } from "#stores/batch-results.ts";
 import { BlockReader } from "#stores/block-reader.ts";
+import { indexName } from "#stores/combined-names.ts";
 import { ArtifactInvalidError, type ArtifactStore, type OpenedArtifact } from "#stores/port.ts";
-import { through } from "#stores/streams.ts";
+import { only } from "#stores/streams.ts";
 import { Guard } from "#stores/tar-guard.ts";
 import type { Clock } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
-import { joined } from "./item-directories.ts";
+import { FilesIndex } from "./files-index.ts";
 import { PathBudget } from "./path-budget.ts";
 import { readResults } from "./read-results.ts";
 
@@ -33,17 +33,20 @@ export interface CombineRequest extends Pick<ChunkSpec, "number" | "attempt">, N
 export async function combine(store: ArtifactStore, request: CombineRequest): Promise<ArtifactRef[]> {
   const { batchUid, number, limits, clock } = request;
   async function put(name: string, type: ArtifactRef["type"], bytes: AsyncIterable<Uint8Array>): Promise<ArtifactRef> {
-    // The number keeps a chunk that was given up from replacing the recorded artifacts.
-    const target = { runUid: batchEntry(batchUid), name: `${number}.combined.${name}` };
+    const target = combinedTarget(batchUid, number, name);
     const stored = await store.put(target, bytes, { maxBytes: limits.artifactBytes });
     const details = { contentType: contentTypeOf(name, type), createdAt: timestamp(clock.now()) };
     return { name, driver: store.driver, type, ...stored, ...details };
   }
-  const gzip = () => createGzip({ level: constants.Z_BEST_SPEED });
-  return [
+  const index = new FilesIndex();
+  const artifacts = [
     await put("results.jsonl", "File", pages(store, request)),
-    await put("files", "Directory", through(joined(archive(store, request)), gzip())),
+    await put("files", "Directory", index.compress(archive(store, request, index))),
   ];
+  const encoded = index.encode();
+  if (encoded)
+    await store.put(combinedTarget(batchUid, number, indexName), only(encoded), { maxBytes: encoded.length });
+  return artifacts;
 }
 
 /** Yields the results in the order of the items. */
@@ -63,7 +66,11 @@ async function* pages(store: ArtifactStore, request: CombineRequest): AsyncGener
   }
 }
 
-async function* archive(store: ArtifactStore, request: CombineRequest): AsyncGenerator<Uint8Array> {
+async function* archive(
+  store: ArtifactStore,
+  request: CombineRequest,
+  filesIndex: FilesIndex,
+): AsyncGenerator<Uint8Array> {
   const { tree } = request.limits;
   const paths = new ClaimedPaths();
   const guard = new Guard(tree);
@@ -75,7 +82,10 @@ async function* archive(store: ArtifactStore, request: CombineRequest): AsyncGen
       for (const file of files) {
         const { path, sizeBytes, digest, executable } = file;
         const claim = paths.claim(index, path, digest);
-        if (claim.kind === "duplicate") continue;
+        if (claim.kind === "duplicate") {
+          filesIndex.add(file);
+          continue;
+        }
         if (claim.kind === "taken") {
           throw new ArtifactInvalidError(
             `"${path}" of item ${index} conflicts with a file of item ${claim.index}; give the files of each item different names, for example with $KRUNTIME_INDEX`,
@@ -91,6 +101,7 @@ async function* archive(store: ArtifactStore, request: CombineRequest): AsyncGen
         const entry = { path, type: "File", mode: executable ? 0o755 : 0o644 } as const;
         guard.admit({ ...entry, sizeBytes });
         yield tarHeader({ ...entry, size: sizeBytes, modifiedAt: request.clock.now() });
+        filesIndex.add(file);
         yield* reader.read(file);
         yield Buffer.alloc((blockBytes - (sizeBytes % blockBytes)) % blockBytes);
       }

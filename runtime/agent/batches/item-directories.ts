@@ -200,7 +200,7 @@ export class ItemDirectories {
 }
 
 /** Joins small chunks, because each chunk costs a call of the store or the compressor. */
-export async function* joined(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* joined(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const parts: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of chunks) {

@@ -17,7 +17,8 @@ import {
   type Segment,
   type SegmentHeader,
 } from "#stores/batch-results.ts";
-import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import { recordedChunkOf } from "#stores/combined-names.ts";
+import { ArtifactInvalidError, ArtifactMissingError, type ArtifactStore } from "#stores/port.ts";
 import type { Clock } from "#system/ports.ts";
 import {
   formatIndexes,
@@ -32,6 +33,7 @@ import {
   subtract,
   unite,
 } from "#util/index-set.ts";
+import { readFromArchive, type SegmentRange } from "./files-index.ts";
 import { findSegment, type RecordedSegments } from "./find-segment.ts";
 import { concurrentReads, SegmentReader, smallSegmentBytes } from "./segment-reader.ts";
 
@@ -82,20 +84,35 @@ export async function readResults(
   return { ...page, done: hasEnded && !page.more };
 }
 
-async function readFiles(store: ArtifactStore, uid: string, { segments }: Ledger, files: string): Promise<ResultsPage> {
+async function readFiles(store: ArtifactStore, batchUid: string, ledger: Ledger, files: string): Promise<ResultsPage> {
   const [segment = 0, page = 0] = files.split(".").map(Number);
-  if (!has(segments, segment)) throw new ArtifactInvalidError(`files: the Batch has no segment ${segment}`);
-  const opened = await store.open(store.locate(filesTarget(uid, segment)));
+  if (!has(ledger.segments, segment)) throw new ArtifactInvalidError(`files: the Batch has no segment ${segment}`);
+  const range = { batchUid, segment, start: page * filesPageBytes, end: (page + 1) * filesPageBytes };
+  const chunk = recordedChunkOf(ledger);
+  const bytes =
+    (await unlessMissing(readFromSegment(store, range))) ??
+    (chunk === undefined ? undefined : await unlessMissing(readFromArchive(store, { ...range, chunk })));
+  if (bytes === undefined) {
+    throw new ArtifactInvalidError(
+      `the files of segment ${segment} are not in the artifact store; if they have expired or were deleted, run the items again`,
+    );
+  }
+  if (bytes.length === 0) throw new ArtifactInvalidError(`files: segment ${segment} has no page ${page}`);
+  return { results: "", cursor: "", more: false, done: false, data: bytes.toString("base64") };
+}
+
+async function readFromSegment(store: ArtifactStore, range: Omit<SegmentRange, "chunk">): Promise<Buffer> {
+  const opened = await store.open(store.locate(filesTarget(range.batchUid, range.segment)));
   try {
-    const start = page * filesPageBytes;
-    const end = Math.min((page + 1) * filesPageBytes, opened.sizeBytes);
-    if (start >= end) throw new ArtifactInvalidError(`files: segment ${segment} has no page ${page}`);
-    const data = (await readAll(opened.read(start, end))).toString("base64");
-    return { results: "", cursor: "", more: false, done: false, data };
+    const end = Math.min(range.end, opened.sizeBytes);
+    return range.start < end ? await readAll(opened.read(range.start, end)) : Buffer.alloc(0);
   } finally {
     await opened.close();
   }
 }
+
+const unlessMissing = <T>(reading: Promise<T>): Promise<T | undefined> =>
+  reading.catch((error: unknown) => (error instanceof ArtifactMissingError ? undefined : Promise.reject(error)));
 
 const badCursor = () => new ArtifactInvalidError("cursor is not valid; use the cursor of a page with the same order");
 

@@ -72,7 +72,7 @@ export function checkAttempt(testCase: AttemptCase): void {
   expect(outcome, message).toBe("Succeeded");
   const attempt = required(verdict.attempt);
   const status = workflowRunStatus(applied.snapshot);
-  checkJobs(testCase, attempt, objects.run, plan, status);
+  checkJobs(testCase, attempt, { run: objects.run, plan }, status);
   checkRun(attempt, status);
   // The deprecated fields have applied to the last attempt, and must not apply again.
   const { suspend, shutdown } = objects.run.spec;
@@ -164,7 +164,11 @@ function checkRun(attempt: NextAttempt, status: WorkflowRunStatus): void {
     undefined,
     attempt.next.inputs,
     // The end of the next attempt must not revive the artifacts that have expired by now.
-    { storedBefore: timestamp(now - secondsSinceEnd * 500), retentionSeconds: secondsSinceEnd },
+    {
+      attempt: (status.attempt ?? 0) - 1,
+      storedBefore: timestamp(now - secondsSinceEnd * 500),
+      retentionSeconds: secondsSinceEnd,
+    },
   ]);
 }
 
@@ -172,10 +176,10 @@ function checkRun(attempt: NextAttempt, status: WorkflowRunStatus): void {
 function checkJobs(
   testCase: AttemptCase,
   attempt: NextAttempt,
-  run: WorkflowRun,
-  plan: WorkflowPlan,
+  { run, plan, root: top }: { run: WorkflowRun; plan: WorkflowPlan; root?: WorkflowRun },
   status: WorkflowRunStatus,
 ) {
+  const root = top ?? { ...run, status };
   const { jobs = {} } = status;
   const last = run.status?.jobs ?? {};
   const runAttempt = attempt.old.attempt + 1;
@@ -204,6 +208,7 @@ function checkJobs(
     const caller: JobStatus = { ...jobs[id], phase: "Running", workflowRunName: child.metadata.name };
     const context = {
       run: child,
+      root,
       parent: { ...run, status: { ...status, jobs: { ...jobs, [id]: caller } } },
       source: { kind: "plan", compiled: { ok: true, plan: childPlan } },
       earlierWork: testCase.objects,
@@ -211,7 +216,7 @@ function checkJobs(
     } as unknown as RunContext;
     const reopened = required(retryWithCaller(context, restoreWorkflowRun(child.status)));
     checkUnusualCall(context, required(jobs[id]), id);
-    checkJobs(testCase, keptCall, child, childPlan, workflowRunStatus(reopened.snapshot));
+    checkJobs(testCase, keptCall, { run: child, plan: childPlan, root }, workflowRunStatus(reopened.snapshot));
   }
 }
 

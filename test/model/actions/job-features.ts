@@ -50,7 +50,7 @@ function expectedResult({ kind, download, obstacle, artifact }: Features, reques
   const isAdopted = kind === "adopted call";
   if (isAdopted && ["other", "anything"].includes(download)) return "ArtifactMissing";
 
-  // Only the key `artifacts` names a producer, and the results of a Batch are kept as long as the Batch.
+  // Only the key `artifacts` names a producer, and the results of a Batch from 0.4.0 do not expire.
   if (download === "dist" && kind !== "github" && !isAdopted && artifact === "without its Run")
     return "ArtifactMissing";
   if (["dist", "anything"].includes(download) && kind !== "batch" && artifact === "expired") return "ArtifactExpired";

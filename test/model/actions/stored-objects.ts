@@ -61,7 +61,16 @@ export interface StoredObjects {
 interface StoreContext extends Omit<StoredObjects, "run"> {
   readonly random: RandomStream;
   readonly program: Program;
-  readonly artifactLoss: "none" | "expiry" | "earlierExpiry" | "deletedByUser" | "deletedRuns" | "archived";
+  readonly artifactLoss:
+    | "none"
+    | "expiry"
+    | "earlierExpiry"
+    | "deletedByUser"
+    | "earlierDeletion"
+    | "deletedRuns"
+    | "archived";
+  /** Whether the artifacts have attempt numbers, which those of release 0.4.0 lack. */
+  readonly hasAttempts: boolean;
   /** Whether to lose a workspace, a Batch or a child run. */
   loses(): boolean;
   /** Returns the Run of a `krt workflow exec`, if a workspace has one. */
@@ -84,15 +93,28 @@ interface OwnedJob {
 export function storeRun(random: RandomStream, { program, stored, phase, shape }: FinishedRun): StoredObjects {
   const lossRate = shape ? 0 : random.pick([0, 0.2, 0.6]);
   const weights = { none: 3, expiry: 3, earlierExpiry: 1, deletedByUser: 1, deletedRuns: 1, archived: 1 };
-  const artifactLoss = shape?.losesArtifacts ? "deletedByUser" : random.weighted(weights);
+  const picked = shape?.losesArtifacts ? "deletedByUser" : random.weighted(weights);
+  const artifactLoss: StoreContext["artifactLoss"] = picked === "none" && lossRate > 0.5 ? "earlierDeletion" : picked;
   const objects = { calledRuns: [], batches: [], jobWorkspaces: [], workspaceRuns: [], runUids: [], ofJob: new Map() };
   // Sessions are rare, so that most requests reach the rules for a Retry that is accepted.
   const pickExec = () => (lossRate > 0 && random.chance(0.3) ? random.pick(execCases) : undefined);
-  const context = { ...objects, random, program, artifactLoss, pickExec, loses: () => random.chance(lossRate) };
+  const hasAttempts = lossRate !== 0.2;
+  const context = {
+    ...objects,
+    random,
+    program,
+    artifactLoss,
+    hasAttempts,
+    pickExec,
+    loses: () => random.chance(lossRate),
+  };
 
   const { metadata, spec, status } = runObject(context, { stored, name: "ci" }, program.run, phase);
-  const deletion = artifactLoss === "deletedByUser" && { [annotations.artifactsDeleted]: timestamp(end) };
-  const expiredArtifacts = [{ storedBefore: timestamp(start + 1), retentionSeconds: 600 }];
+  const isMarked = artifactLoss === "deletedByUser" || artifactLoss === "earlierDeletion";
+  const deletion = isMarked && { [annotations.artifactsDeleted]: timestamp(end) };
+  const expiredArtifacts = [
+    { ...(hasAttempts && { attempt: 1 }), storedBefore: timestamp(start + 1), retentionSeconds: 600 },
+  ];
   const run = {
     metadata: { ...metadata, ...(deletion && { annotations: deletion }) },
     spec: {
@@ -105,6 +127,7 @@ export function storeRun(random: RandomStream, { program, stored, phase, shape }
       ...(status.commit && { gitSources: [fetchedSource(random, status.commit)] }),
       ...(artifactLoss === "archived" && { restoredFrom: { uid: "old", originalUid: "old" } }),
       ...(artifactLoss === "earlierExpiry" && { expiredArtifacts }),
+      ...(artifactLoss === "earlierDeletion" && { deletedArtifacts: { attempt: 1, mark: timestamp(end) } }),
     },
   };
   return { ...objects, run };
@@ -336,21 +359,26 @@ const childMetadata = (name: string, owner: string, job: string) => ({
 });
 
 function storeBatch(
-  { random, loses, batches }: StoreContext,
+  { random, loses, batches, artifactLoss, hasAttempts }: StoreContext,
   { owner, id, result: { hasBatch, phase } }: OwnedJob,
 ): Pick<JobObjects, "nextBatchAttempt"> & { batchName?: string } {
   if (!hasBatch) return {};
   const batchName = `${owner.name}-${id}-batch`;
   const loss = loses() && random.pick(["deleted", "cancelled by a user", "still running"]);
   const attempt = random.chance(0.5) && 2;
+  const expires = artifactLoss === "expiry";
+  const combine = expires || !attempt;
+  const stamp = { [annotations.runAttempt]: "1", [annotations.retentionSeconds]: expires ? "1" : "999999999" };
+  // The next attempt of a Batch would combine the files of its successful items again.
+  const lacksFiles = combine && hasAttempts && ["expiry", "deletedByUser", "earlierDeletion"].includes(artifactLoss);
   if (loss !== "deleted") {
     batches.push({
-      metadata: childMetadata(batchName, owner.name, id),
-      spec: { runtime: "bash", cancel: loss === "cancelled by a user" },
+      metadata: { ...childMetadata(batchName, owner.name, id), ...(hasAttempts && { annotations: stamp }) },
+      spec: { runtime: "bash", combine, cancel: loss === "cancelled by a user" },
       status: { phase: loss === "still running" ? "Running" : phase, ...(attempt && { attempt }) },
     } as Batch);
   }
-  return { batchName, ...(!loss && { nextBatchAttempt: attempt ? 3 : 2 }) };
+  return { batchName, ...(!loss && !lacksFiles && { nextBatchAttempt: attempt ? 3 : 2 }) };
 }
 
 function storeChild(
@@ -389,7 +417,7 @@ function storeChild(
 }
 
 function storeArtifacts(
-  { random, artifactLoss, runUids }: StoreContext,
+  { random, artifactLoss, hasAttempts, runUids }: StoreContext,
   { owner, id, spec, result }: OwnedJob,
   isAdopted: boolean,
 ) {
@@ -403,12 +431,14 @@ function storeArtifacts(
 
     const retention = { expiry: secondsSinceEnd, earlierExpiry: 600 }[artifactLoss as string];
     const lifetime = retention && { retentionSeconds: isHit ? retention : retention + 1, createdAt: timestamp(start) };
-    refs.push({ ...artifact(name, runUid), ...lifetime });
+    const runAttempt = artifactLoss === "earlierDeletion" && !isHit ? 2 : 1;
+    refs.push({ ...artifact(name, runUid), ...lifetime, ...(hasAttempts && { runAttempt }) });
 
     const expiry = retention && isHit ? "has expired" : undefined;
+    const isDeleted = artifactLoss === "deletedByUser" || (artifactLoss === "earlierDeletion" && isHit);
     return {
       name,
-      loss: artifactLoss === "deletedByUser" ? "was deleted by a user" : expiry,
+      loss: isDeleted ? "was deleted by a user" : expiry,
       // The status of a calling or adopted job, and the archive, keep an artifact without its Run.
       isRunDeleted: artifactLoss === "deletedRuns" && isHit && !isKeptByStatus,
     };

@@ -1,8 +1,10 @@
 /** The child of a job with `uses` or `batch`. The rules are in docs/reference/workflow-rules.md and docs/concepts/batches.md. */
+
 import { expect } from "vitest";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import type { Found } from "#controllers/workflow-run/run/context.ts";
 import { artifact, job } from "../arrangements/workflow-fixture.ts";
 import { booleans, namesOf, testCombinations } from "./job-combinations.ts";
@@ -228,12 +230,15 @@ testCombinations(
     phase: [undefined, "Running", "Succeeded", "Failed", "Cancelled"],
     attempt: ["first", "not begun yet", "begun"],
     failed: [0, 2],
-    results: ["in the Batch", "in artifacts", "not kept"],
+    results: ["in the Batch", "in artifacts", "in expiring artifacts", "not kept"],
     isCancelled: booleans,
     isStopping: booleans,
   },
   ({ phase, attempt, failed, results, isCancelled, isStopping }) => {
     const file = artifact("results.jsonl");
+    const expires = results === "in expiring artifacts";
+    const hasFile = results === "in artifacts" || expires;
+    const stamp = expires ? { [annotations.runAttempt]: "2", [annotations.retentionSeconds]: "60" } : {};
     const kept = {
       type: "ResultsKept",
       status: results === "not kept" ? "False" : "True",
@@ -248,14 +253,16 @@ testCombinations(
       failed,
       message: "why",
       conditions: [{ ...kept, type: "Succeeded", status: "False" as const }, kept],
-      ...(results === "in artifacts" && { ledger: { artifacts: [file] } }),
+      ...(hasFile && { ledger: { artifacts: [file] } }),
     };
 
     const isOutdated = attempt === "not begun yet" && phase !== "Succeeded" && !isCancelled && !isStopping;
     const hasEnded = phase !== undefined && phase !== "Running" && !isOutdated;
     const end = {
       outputs: { batch: "child", succeeded: "1", failed: String(failed) },
-      ...(results === "in artifacts" && { artifacts: { [file.name]: file } }),
+      ...(hasFile && {
+        artifacts: { [file.name]: { ...file, ...(expires && { runAttempt: 2, retentionSeconds: 60 }) } },
+      }),
       ...(isCancelled && { noRetry: true }),
       now,
     };
@@ -272,7 +279,13 @@ testCombinations(
       },
       objects: {
         plan: planWith(batch()),
-        observed: { batches: batchOf(status as Batch["status"], { cancel: isCancelled }) },
+        observed: {
+          batches: batchOf(
+            status as Batch["status"],
+            { cancel: isCancelled, combine: hasFile },
+            { annotations: stamp },
+          ),
+        },
       },
       reports: isStopping
         ? { CHILD_ENDED: hasEnded && end }

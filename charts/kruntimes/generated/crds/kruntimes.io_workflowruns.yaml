@@ -1085,6 +1085,10 @@ spec:
                             description: Time at which the artifact was stored.
                             type: string
                             format: date-time
+                          runAttempt:
+                            description: Attempt of the top-level WorkflowRun that produced the artifact.
+                            type: integer
+                            minimum: 1
                           retentionSeconds:
                             description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                             type: integer
@@ -1404,8 +1408,12 @@ spec:
                       - storedBefore
                       - retentionSeconds
                     properties:
+                      attempt:
+                        description: The entry covers the artifacts of this and earlier attempts.
+                        type: integer
+                        minimum: 1
                       storedBefore:
-                        description: A time between two attempts. The entry covers the artifacts that were stored earlier.
+                        description: A time between two attempts. The entry covers the artifacts without `runAttempt` that were stored earlier.
                         type: string
                         format: date-time
                       retentionSeconds:
@@ -1413,6 +1421,21 @@ spec:
                         type: integer
                         format: int64
                         minimum: 1
+                deletedArtifacts:
+                  description: The latest deletion of artifacts before a Retry or a Skip reopened the run.
+                  type: object
+                  required:
+                    - attempt
+                    - mark
+                  properties:
+                    attempt:
+                      description: The artifacts of this and earlier attempts are deleted.
+                      type: integer
+                      minimum: 1
+                    mark:
+                      description: Value of the annotation `kruntimes.io/artifacts-deleted`.
+                      type: string
+                      maxLength: 64
                 sources:
                   description: The uploaded sources of the run's Workflow and of all Workflows that it can call, as they were when the run started.
                   type: array
@@ -1528,6 +1551,10 @@ spec:
                             description: Time at which the artifact was stored.
                             type: string
                             format: date-time
+                          runAttempt:
+                            description: Attempt of the top-level WorkflowRun that produced the artifact.
+                            type: integer
+                            minimum: 1
                           retentionSeconds:
                             description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                             type: integer
@@ -1698,6 +1725,10 @@ spec:
                         description: Time at which the artifact was stored.
                         type: string
                         format: date-time
+                      runAttempt:
+                        description: Attempt of the top-level WorkflowRun that produced the artifact.
+                        type: integer
+                        minimum: 1
                       retentionSeconds:
                         description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                         type: integer
@@ -2129,6 +2160,10 @@ spec:
                               description: Time at which the artifact was stored.
                               type: string
                               format: date-time
+                            runAttempt:
+                              description: Attempt of the top-level WorkflowRun that produced the artifact.
+                              type: integer
+                              minimum: 1
                             retentionSeconds:
                               description: Number of seconds after which the artifact expires, from the end of its top-level WorkflowRun, or of its Run if that is not a step. If absent, the artifact is kept as long as the run.
                               type: integer

@@ -422,6 +422,7 @@ SessionResultSnapshotRef = TypedDict(
         "executable": "NotRequired[bool]",
         "modifiedAt": "NotRequired[str]",
         "createdAt": "NotRequired[str]",
+        "runAttempt": "NotRequired[int]",
         "retentionSeconds": "NotRequired[int]",
     },
 )
