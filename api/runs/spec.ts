@@ -168,3 +168,7 @@ export function backoffAfter(retry: RetryRules, attempt: number): number {
 
 /** An agent is considered lost if it has not ended an attempt this many milliseconds after the deadline. */
 export const agentLostAfterMs = 60_000;
+
+/** Whether a Run's reason means that the pool, the cluster or a quota is full. */
+export const lacksCapacity = (reason: string | undefined): boolean =>
+  reason === "InsufficientCapacity" || reason === "Unschedulable";

@@ -19,6 +19,11 @@ runtimes:
       requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 1Gi }
   node:
     image: { repository: kruntimes/node }
+    interpreter: node
     replicas: 0
+    runs: 4
     resources:
       requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 1Gi }
+      limits: { memory: 4Gi }
+    workspace:
+      emptyDir: { sizeLimit: 5Gi }

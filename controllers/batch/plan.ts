@@ -9,8 +9,9 @@ import { type Chunk, type Ledger, unfinishedOf } from "#api/batches/ledger.ts";
 import { maxChunkItems, maxParallelism } from "#api/batches/limits.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { hasSizes } from "#api/runtimes/sizes.ts";
-import { capacityOf, replicasOf } from "#api/runtimes/spec.ts";
+import { requestsOf } from "#api/runs/spec.ts";
+import { hasSizes, sizeFor, templateSize } from "#api/runtimes/sizes.ts";
+import { replicasOf, sizingOf } from "#api/runtimes/spec.ts";
 import { burstPods } from "#controllers/runtime-pool/growth.ts";
 import type { ReconcileTime, ReconcileTimer } from "#kube/reconcile-time.ts";
 import { lowest, sizeOf, subtract } from "#util/index-set.ts";
@@ -50,7 +51,9 @@ export function parallelismOf(
   ledger: Ledger,
   hasRunFor: (ms: number) => boolean,
 ): number {
-  const podSlots = capacityOf(runtime.spec)?.runs ?? 1;
+  const sizing = sizingOf(runtime.spec);
+  // A larger Pod fits one chunk.
+  const podSlots = sizeFor(requestsOf(spec) ?? {}, sizing) === templateSize ? (sizing.capacity.runs ?? 1) : 1;
   const slots = podSlots * usablePods(runtime, hasRunFor);
   const cores = Number(runtime.metadata.annotations?.[sharedCoresAnnotation]);
   // Starting more Pods on the same cores would only take CPU time from the commands.

@@ -1,7 +1,6 @@
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
-import { requestsOf } from "#api/runs/spec.ts";
-import type { Reason } from "#api/status/reasons.ts";
+import { lacksCapacity, requestsOf } from "#api/runs/spec.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
@@ -107,7 +106,7 @@ const podOf = ({ run }: Replica): string | undefined => run.status?.assignedPodU
 const createdAt = ({ run }: Replica): number => parseTime(run.metadata.creationTimestamp) ?? 0;
 
 const waitsForSlot = ({ run: { status } }: Replica): boolean =>
-  status?.phase === "Pending" && status.reason === ("InsufficientCapacity" satisfies Reason);
+  status?.phase === "Pending" && lacksCapacity(status.reason);
 
 /** Whether the slot of a replica of another revision is enough for a waiting replica. */
 function fitsInPlaceOf({ hash, run: { spec } }: Replica, other: Replica): boolean {

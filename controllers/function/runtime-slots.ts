@@ -45,12 +45,12 @@ export function openPods({ pods, runs, runtimes }: Caches, owner: FunctionResour
  */
 export function isRuntimeStuck({ pods, runs, runtimes }: Caches, owner: FunctionResource): boolean {
   const key = runtimeKey(owner);
-  const { readyReplicas = 0, desiredReplicas = 0 } = runtimes.get(key)?.status ?? {};
+  const { readyReplicas = 0, desiredReplicas = 0, shortages } = runtimes.get(key)?.status ?? {};
   const active = pods.byIndex("runtime", key).flatMap((pod) => runs.byIndex("pod", keyOf(pod)));
   const isCompetitor = (run: Run): boolean =>
     awaitsSlot(run) && `${run.metadata.namespace}/${run.spec.runtime}` === key && !isReplicaOf(run, owner);
   return (
-    readyReplicas >= desiredReplicas &&
+    (readyReplicas >= desiredReplicas || shortages !== undefined) &&
     active.every((run) => run.status?.phase === "Ready") &&
     // This examines all Runs, so it comes last.
     ![...runs.values()].some(isCompetitor)

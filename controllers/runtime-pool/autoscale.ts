@@ -1,10 +1,11 @@
 /** Sizes the current ReplicaSet of a Runtime that has `spec.autoscaling`. */
 
 import { settleMs } from "#api/runtimes/retirement.ts";
-import { hasDiskPressure, hasNode, isDeleting, isReady, spaceOf } from "#controllers/pods.ts";
+import { hasDiskPressure, isReady, spaceOf } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { concat, pack, plainRequest, type Request } from "./demand.ts";
+import { afterGivingWay } from "./giving-way.ts";
 import { type IdleTimers, idleTimers } from "./idle-timers.ts";
 import {
   acceptsWork,
@@ -52,14 +53,14 @@ const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
  * - A4: Remove the marked Pods when the marks have settled (see `api/runtimes/retirement.ts`).
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
  * - A6: In a pool that shares the cluster, do not wait for the idle timeout if a Pod has no node or is in the way of other work.
- * - A7: To give way, treat one Pod and all Pods without a node as if they exceeded the maximum.
+ * - A7: To give way, lower the maximum for as long as other work needs it (see `giving-way.ts`).
  */
 export function autoscale(observed: ObservedScaling, time: ReconcileTime): ScalePlan {
   const { policy, current, sharing } = observed;
   const activePods = (current?.pods ?? []).filter((poolPod) => !isInactive(poolPod)).sort(fullestFirst);
   const remaining = afterGivingWay(observed, activePods);
-  const kept = remaining ?? activePods.slice(0, policy.maxReplicas);
-  const { needed, missing, lacksReplicas } = demandOf(observed, kept, remaining?.length);
+  const kept = remaining?.pods ?? activePods.slice(0, policy.maxReplicas);
+  const { needed, missing, lacksReplicas } = demandOf(observed, kept, remaining?.limit);
   const wanted = activePods.length + missing;
   const sizes = { wanted, lacksReplicas };
   if (current === undefined) {
@@ -127,23 +128,6 @@ function planMarks(
   }
 
   return { changes, leaving, settledAt };
-}
-
-/** Returns the Pods that stay while the pool gives way, or undefined if it does not. It keeps at least one Pod. */
-function afterGivingWay(
-  { sharing, policy, current }: ObservedScaling,
-  pods: readonly ScaledPod[],
-): ScaledPod[] | undefined {
-  if (!sharing?.givesWay) return undefined;
-  const placed = pods.filter(({ pod }) => hasNode(pod));
-  if (placed.length === 0 || placed.length < policy.minReplicas) return undefined;
-
-  const isMakingWay = current?.pods.some(({ pod }) => isDeleting(pod) && hasNode(pod));
-  if (isMakingWay || placed.length <= Math.max(1, policy.minReplicas)) return placed;
-
-  // An idle Pod with the files of a failed job makes way later, by A6.
-  const last = placed.findLast(({ isPinned }) => !isPinned);
-  return last && (isBusy(last) || !last.hasFailedJob) ? placed.filter((poolPod) => poolPod !== last) : placed;
 }
 
 interface PodDemand {

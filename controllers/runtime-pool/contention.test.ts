@@ -15,6 +15,7 @@ const node = { metadata: { name: "n", uid: "n" }, status: { allocatable: { cpu: 
 test.each<[string, Partial<Contender>, boolean]>([
   ["a node, in any namespace", {}, true],
   ["a node that could never hold it", { pod: podOf("2") }, false],
+  ["a node with another label", { pod: podOf("1", { nodeSelector: { pool: "gpu" } }) }, false],
   ["the quota of another namespace", { lacks: "quota" }, false],
   ["the same quota", { lacks: "quota", namespace: "a", runtime: "node" }, true],
   ["a replica of another Runtime", { lacks: "replica", namespace: "a", runtime: "node" }, false],

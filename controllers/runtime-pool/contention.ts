@@ -23,7 +23,9 @@ export interface Contender {
 export interface Footprint {
   readonly requests: Readonly<Record<string, number>>;
   readonly limits: Readonly<Record<string, number>>;
-  readonly placement: unknown;
+  readonly placement: Pick<PodSpec, "nodeSelector" | "affinity" | "tolerations">;
+  /** The other settings that limit where the Pod can run. */
+  readonly constraints: unknown;
 }
 
 export function footprintOf(spec: PodSpec): Footprint {
@@ -36,9 +38,19 @@ export function footprintOf(spec: PodSpec): Footprint {
   }
 
   const claims = (spec.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
-  const { nodeSelector, affinity, tolerations, topologySpreadConstraints, runtimeClassName } = spec;
-  const placement = [nodeSelector, affinity, tolerations, topologySpreadConstraints, runtimeClassName, claims];
-  return { requests, limits, placement: placement.map((part) => part ?? null) };
+  const {
+    nodeSelector = {},
+    affinity = {},
+    tolerations = [],
+    topologySpreadConstraints = [],
+    runtimeClassName = "",
+  } = spec;
+  return {
+    requests,
+    limits,
+    placement: { nodeSelector, affinity, tolerations },
+    constraints: [topologySpreadConstraints, runtimeClassName, claims],
+  };
 }
 
 function add(sums: Record<string, number>, quantities: Readonly<Record<string, string | number>>): void {
@@ -53,7 +65,7 @@ const isAtMost = (amounts: Footprint["requests"], bounds: Footprint["requests"])
 export const fitsInPlaceOf = (pod: Footprint, other: Footprint): boolean =>
   isAtMost(pod.requests, other.requests) &&
   isAtMost(pod.limits, other.limits) &&
-  jsonEqual(pod.placement, other.placement);
+  jsonEqual([pod.placement, pod.constraints], [other.placement, other.constraints]);
 
 export type Holder = Pick<Contender, "namespace" | "runtime" | "size" | "pod">;
 
@@ -74,8 +86,25 @@ export function isInTheWayOf(contender: Contender, holder: Holder, node: Node | 
 
   const allocatable: Record<string, number> = {};
   add(allocatable, node.status.allocatable);
-  return isAtMost(contender.pod.requests, allocatable);
+  return isAtMost(contender.pod.requests, allocatable) && mayRunOn(node, contender.pod, holder.pod);
 }
+
+/** Node affinity is not evaluated. The node satisfies it for certain only if a Pod on the node has the same rules. */
+function mayRunOn({ metadata, spec }: Node, { placement }: Footprint, neighbor: Footprint): boolean {
+  const { nodeSelector = {}, tolerations = [] } = placement;
+  const requiredOf = ({ affinity }: Footprint["placement"]) =>
+    affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  const taints = (spec?.taints ?? []).filter(({ effect }) => effect !== "PreferNoSchedule");
+
+  return (
+    Object.entries(nodeSelector).every(([key, value]) => metadata.labels?.[key] === value) &&
+    taints.every((taint) => tolerations.some(({ key }) => !key || key === taint.key)) &&
+    (requiredOf(placement) === undefined || jsonEqual(requiredOf(placement), requiredOf(neighbor.placement)))
+  );
+}
+
+export const wantsReplicaOf = (contender: Contender, holder: Holder): boolean =>
+  contender.lacks === "replica" && competes(contender, holder);
 
 /**
  * Whether the holder must give up a busy Pod. A long queue would otherwise keep all of its Pods, and the contender

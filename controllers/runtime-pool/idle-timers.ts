@@ -16,7 +16,7 @@ export const markKey = ({ pod }: PoolPod): string => `marked/${pod.metadata.uid}
 /** How long a Pod that is in the way must be idle. The next job of a workflow arrives within this time. */
 const yieldMs = 1000;
 
-/** A Pod with the files of a failed job makes way later, because removing the other idle Pods may be enough. */
+/** Pods with the files of failed jobs make way later, and one at a time, because fewer Pods may be enough. */
 const failedJobYieldMs = 20_000;
 
 export interface IdleTimers {
@@ -34,6 +34,8 @@ export function idleTimers(observed: ObservedScaling, { now, hasPassed }: Reconc
   const timeoutOf = (mustYield: boolean) =>
     mustYield ? Math.min(yieldMs, policy.idleTimeoutMs) : policy.idleTimeoutMs;
 
+  let hasFailedJobTimer = false;
+
   function firstSeen(key: string): number {
     const since = observed.idleSince.get(key) ?? now;
     idleSince.set(key, since);
@@ -45,9 +47,11 @@ export function idleTimers(observed: ObservedScaling, { now, hasPassed }: Reconc
     // A node autoscaler would buy a node for a Pod that has none.
     const mustYield = sharing !== undefined && (!hasNode(pod) || sharing.isInTheWay(pod));
     const idleTime = firstSeen(uid);
-    if (hasFailedJob && keepsFailedJobs) return mustYield && hasPassed(firstSeen(`yields/${uid}`) + failedJobYieldMs);
+    if (!hasFailedJob || !keepsFailedJobs) return hasPassed(idleTime + timeoutOf(mustYield));
+    if (!mustYield || hasFailedJobTimer) return false;
 
-    return hasPassed(idleTime + timeoutOf(mustYield));
+    hasFailedJobTimer = true;
+    return hasPassed(firstSeen(`yields/${uid}`) + failedJobYieldMs);
   }
 
   return {

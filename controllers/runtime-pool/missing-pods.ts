@@ -54,7 +54,7 @@ function shortageOf(
   }
 
   if (!lacksReplicas || activePodsIn(current).length > 0) return undefined;
-  const message = `Pods of other sizes use all ${spec.autoscaling?.maxReplicas} replicas of Runtime ${metadata.name} (autoscaling.maxReplicas)`;
+  const message = `the request does not fit on any Pod of Runtime ${metadata.name}, and Pods of other sizes use all ${spec.autoscaling?.maxReplicas} replicas (autoscaling.maxReplicas)`;
   return { reason: "InsufficientCapacity", message };
 }
 

@@ -45,6 +45,8 @@ export interface Sharing {
   isInTheWay(pod: Pod): boolean;
   /** Whether other work can start only if a busy Pod makes way. */
   readonly givesWay: boolean;
+  /** Whether another size is waiting for a replica. */
+  readonly isReplicaWanted: boolean;
 }
 
 export interface ObservedScaling {

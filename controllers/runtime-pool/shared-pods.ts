@@ -10,20 +10,24 @@ import {
   sizingOf,
   waitTimeoutOf,
 } from "#api/runtimes/spec.ts";
+import { isDeleting, isDraining } from "#controllers/pods.ts";
 import type { Node, Pod, PodTemplateSpec } from "#kube/builtin.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import { autoscale, type ScalePlan } from "./autoscale.ts";
-import { type Contender, footprintOf, isInTheWayOf, mustGiveWayTo } from "./contention.ts";
+import { type Contender, footprintOf, isInTheWayOf, mustGiveWayTo, wantsReplicaOf } from "./contention.ts";
 import { type PlacedSet, type Split, splitCordoned, withCordoned } from "./cordon.ts";
 import { allowedGrowth } from "./growth.ts";
 import {
+  acceptsWork,
+  isInactive,
   type ObservedState,
   observe,
   observeOld,
   observeQuota,
   type Plan,
   type PoolChange,
+  type Rollout,
   rolloutOf,
 } from "./observe.ts";
 import type { IdleSince, ObservedScaling, Sharing } from "./observed-scaling.ts";
@@ -71,15 +75,30 @@ export function planSharedPods(pool: ObservedSharedPods, time: ReconcileTimer): 
   const main = plans.find(({ size }) => size === templateSize) as GroupPlan;
   const larger = plans.filter((plan) => plan !== main).sort((a, b) => (a.size < b.size ? -1 : 1));
 
-  // The larger Pods of an old template stay until the new template has proved that it starts.
-  const { kept, updated } = rolloutOf({ ...main.observed, replicas: main.replicas });
-  if (kept.length > 0 && updated === 0) return [main, ...larger];
-
+  // A fixed pool without Pods proves nothing, and must not keep the larger Pods.
+  const rollout = main.replicas === 0 ? undefined : rolloutOf(main.observed);
   const withRollout = (plan: GroupPlan): GroupPlan => {
-    const rollout = observeOld({ ...plan.observed, current: main.observed.current, replicas: 0 }, time);
-    return { ...plan, changes: [...plan.changes, ...rollout.changes] };
+    const replicas = rollout ? oldPodsToKeep(plan.observed.old, rollout) : 0;
+    const { changes } = observeOld(
+      { ...plan.observed, current: main.observed.current, replicas, minAvailable: undefined },
+      time,
+    );
+    return { ...plan, changes: [...plan.changes, ...changes] };
   };
   return [main, ...larger.map(withRollout)];
+}
+
+/**
+ * A pool that shares the cluster does not replace each old Pod, so it keeps them all until the new template has proved
+ * that it starts. If the first new Pod lacks capacity, they make way one at a time.
+ */
+function oldPodsToKeep(old: ObservedState["old"], { updated, shortage }: Rollout): number {
+  if (updated > 0) return 0;
+
+  const pods = old.flatMap((set) => set.pods);
+  const working = pods.filter((poolPod) => !isInactive(poolPod) && acceptsWork(poolPod)).length;
+  const isMakingWay = pods.some(({ pod }) => isDeleting(pod) || isDraining(pod));
+  return shortage > 0 && !isMakingWay ? Math.max(0, working - 1) : working;
 }
 
 function groupOf({ runtime, sets, ...pool }: ObservedSharedPods, size: Size): Group {
@@ -111,7 +130,9 @@ const replicasIn = ({ observed: { current } }: Group): number => (current ? (cur
 function planInTurn(pool: ObservedSharedPods, groups: readonly Group[], time: ReconcileTimer): GroupPlan[] {
   const { minReplicas = 0, maxReplicas = 0 } = autoscalingOf(pool.runtime.spec) ?? {};
   const reserved = (group: Group) => Math.max(replicasIn(group), group.size === templateSize ? minReplicas : 0);
-  let unused = Math.max(0, maxReplicas - groups.reduce((sum, group) => sum + reserved(group), 0));
+  // The minimum never makes way, so it must not use all replicas.
+  const total = Math.max(maxReplicas, minReplicas + 1);
+  let unused = Math.max(0, total - groups.reduce((sum, group) => sum + reserved(group), 0));
   let waitingSizes = pool.demand.size;
 
   return groups
@@ -136,22 +157,30 @@ function planMain(pool: ObservedSharedPods, group: Group, allowance: number, tim
   }
 
   const plan = autoscale({ ...scalingOf(pool, group, policy), ...mainScaling(pool, group, allowance, time) }, time);
-  const rollout = observeOld({ ...observed, replicas: plan.replicas }, time);
+  const oldPods = hasSizes(runtime.spec) ? oldPodsToKeep(observed.old, rolloutOf(observed)) : 0;
+  const rollout = observeOld({ ...observed, replicas: Math.max(plan.replicas, oldPods) }, time);
   return { ...group, ...plan, changes: withMaintenance(plan, rollout.changes, split, time) };
 }
 
 function mainScaling(pool: ObservedSharedPods, group: Group, allowance: number, time: ReconcileTimer) {
   const { runtime } = pool;
   const { observed } = group;
+  // A Pod of the template's size proves a new template, also for the larger Pods.
+  const floor = pool.sets.some((placed) => isOutdatedLarger(pool, placed)) ? 1 : 0;
   if (!hasSizes(runtime.spec)) {
     const isShort = observed.old.length > 0 && rolloutOf(observed).shortage > 0;
-    return { floor: isShort ? runtime.status?.rolloutReplicas : undefined };
+    return { floor: isShort ? runtime.status?.rolloutReplicas : floor };
   }
 
   // Only waiting work sets timers for the age of each Run.
   const growth = pool.demand.has(templateSize) ? allowedGrowth(observed.current, time) : Number.POSITIVE_INFINITY;
   const sharing = { ...sharingOf(pool, group, allowance), growthLimit: replicasIn(group) + growth };
-  return { sharing, floor: isSweepDue(runtime, time) ? 1 : 0 };
+  return { sharing, floor: isSweepDue(runtime, time) ? 1 : floor };
+}
+
+function isOutdatedLarger({ hash }: ObservedSharedPods, { set }: PlacedSet): boolean {
+  const size = sizeOfPod(set.spec.template);
+  return size !== templateSize && set.metadata.labels?.[labels.templateHash] !== sizedHash(hash, size);
 }
 
 /** A larger Pod serves one Run at a time, so it starts as soon as a Pod of its own would. */
@@ -191,6 +220,7 @@ function sharingOf({ runtime, contenders, nodeOf }: ObservedSharedPods, group: G
     allowance,
     isInTheWay: (pod) => contenders.some((contender) => isInTheWayOf(contender, holder, nodeOf(pod))),
     givesWay: contenders.some((contender) => mustGiveWayTo(contender, holder)),
+    isReplicaWanted: contenders.some((contender) => wantsReplicaOf(contender, holder)),
   };
 }
 

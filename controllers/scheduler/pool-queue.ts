@@ -1,3 +1,4 @@
+import { lacksCapacity } from "#api/runs/spec.ts";
 import { CapacityQueues } from "./capacity-queues.ts";
 import type { Waiting } from "./explain.ts";
 import { FairOrder, isAhead } from "./fair-order.ts";
@@ -137,7 +138,7 @@ export class PoolQueue {
     for (const topic of [capacityTopic, podTopic(podKey)]) {
       for (const head of this.#queues.heads(topic)) {
         const { cls } = head;
-        if (cls?.waiting?.reason !== "InsufficientCapacity" || !isAhead(head, placed)) continue;
+        if (cls === undefined || !lacksCapacity(cls.waiting?.reason) || !isAhead(head, placed)) continue;
         head.overtaken++;
         if (head.overtaken % limit !== 0) continue;
         cls.markStarved(head);

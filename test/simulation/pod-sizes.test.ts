@@ -217,6 +217,55 @@ test("a long queue gives one of its replicas to another size", async () => {
   expect(team.cpus()).toEqual([100, 100, 100]);
 });
 
+test("Pods that fit on no node leave the replicas to other sizes", async () => {
+  using team = await start({ cpu: 2 }, { autoscaling: { ...autoscaling, maxReplicas: 6 } });
+  await team.run("huge", { steps: lasting(1), ...requesting({ cpu: 8 }), ...times(8) });
+  await team.elapse(5000);
+  await team.run("small", { steps: lasting(600), ...times(8) });
+  await team.run("large", { steps: lasting(600), ...requesting({ cpu: 1 }) });
+  await team.elapse(30_000);
+  expect(team.running()).toHaveLength(9);
+});
+
+test("a pool whose minimum is its maximum can have one larger Pod", async () => {
+  using team = await start({ cpu: 8 }, { autoscaling: { ...autoscaling, maxReplicas: 1 } });
+  await team.run("large", { steps: lasting(1), ...requesting({ cpu: 1 }), ...times(2) });
+  await team.elapse(15_000);
+  expect([team.statusOf("large")?.phase, team.cpus()]).toEqual(["Succeeded", [100, 1000]]);
+});
+
+test("a queue of failing jobs also gives way", async () => {
+  using team = await start({ cpu: 64 }, { autoscaling: { ...autoscaling, maxReplicas: 2 } });
+  await team.run("failing", {
+    steps: [...lasting(10), { run: "sim exits 1" }],
+    strategy: { ...times(60).strategy, "fail-fast": false },
+  });
+  await team.elapse(20_000);
+  await team.run("large", { steps: lasting(1), ...requesting({ cpu: 1 }) });
+  await team.elapse(30_000);
+  expect(["large", "failing"].map((name) => team.statusOf(name)?.phase)).toEqual(["Succeeded", "Running"]);
+});
+
+test("no Pod drains for a template that does not start", async () => {
+  using team = await start({ cpu: 8 });
+  for (let n = 0; n < 12; n++) await team.submit(600_000);
+  await team.run("large", { steps: lasting(600), ...requesting({ cpu: 1 }) });
+  await team.elapse(10_000);
+  await team.patch({ workspace: { persistentVolumeClaim: { claimName: "missing" } } });
+  await team.elapse(60_000);
+  expect(team.conditionOf("Ready")?.status).toBe("False");
+  expect(team.pods().filter(({ metadata }) => metadata.annotations?.[annotations.draining])).toEqual([]);
+});
+
+test("idle larger Pods make way for a rollout", async () => {
+  using team = await start({ cpu: 64, quota: 1.1 });
+  await team.run("large", { steps: lasting(1), ...requesting({ cpu: 1 }) });
+  await team.elapse(10_000);
+  await team.patch({ template: templateOf("bash:6") });
+  await team.elapse(40_000);
+  expect(team.pods().map(({ spec }) => spec.containers[0]?.image)).toEqual(["bash:6"]);
+});
+
 test("a Pod without a node is removed as soon as no job needs it", async () => {
   using team = await start({ cpu: 1 });
   await team.run("large", { steps: lasting(1), ...requesting({ cpu: 2 }) });

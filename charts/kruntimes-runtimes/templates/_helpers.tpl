@@ -142,6 +142,6 @@ ignores the values that a chart has gained.
 {{- $maxReplicas := max ($shared.maxReplicas | default 64) (.runtime.replicas | default 0) ($own.minReplicas | default 0) }}
 {{- $maxResources := $shared.maxResources | default (dict "cpu" 8 "memory" "32Gi") }}
 {{- $_ := set .runtime "autoscaling" (merge $own (dict "maxReplicas" $maxReplicas "maxResources" (deepCopy $maxResources))) }}
-{{- $_ := set .runtime "isolatedPods" (merge (.runtime.isolatedPods | default dict) (dict "maxResources" (deepCopy $maxResources))) }}
+{{- $_ := set .runtime "isolatedPods" (merge (.runtime.isolatedPods | default dict) (dict "maxResources" (deepCopy .runtime.autoscaling.maxResources))) }}
 {{- end }}
 {{- end }}

@@ -5,6 +5,7 @@
 
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import { lacksCapacity } from "#api/runs/spec.ts";
 import { autoscalingOf } from "#api/runtimes/spec.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
@@ -76,10 +77,6 @@ function waitsForFullPool(context: RunContext, run: Run): boolean {
   if ((runtime.status?.desiredReplicas ?? 0) < maxReplicas) return false;
   return lacksCapacity(run.status?.reason ?? "InsufficientCapacity");
 }
-
-/** Whether a Run's reason means that the pool, the cluster or a quota is full. */
-export const lacksCapacity = (reason: string | undefined): boolean =>
-  reason === "InsufficientCapacity" || reason === "Unschedulable";
 
 /** Whether the Run chooses the Pod of its job. */
 export function isUnplaced(context: RunContext, run: Run): boolean {

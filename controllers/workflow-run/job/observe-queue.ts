@@ -2,7 +2,7 @@
 
 import type { Run } from "#api/kinds/run.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { installMsOf, isInstalling } from "#api/runs/spec.ts";
+import { installMsOf, isInstalling, lacksCapacity } from "#api/runs/spec.ts";
 import { whyNeverFits } from "#api/runtimes/spec.ts";
 import { deadlineOf } from "#api/workflows/job-times.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
@@ -14,7 +14,7 @@ import { keptFiles } from "#workflows/children/workspace.ts";
 import { recordChildAfterMs } from "../children/observe.ts";
 import { firstSeen, ifOwned } from "../run/context.ts";
 import type { StepContext } from "../step/context.ts";
-import { isUnplaced, lacksCapacity } from "./backlog.ts";
+import { isUnplaced } from "./backlog.ts";
 import { type JobContext, jobTimeoutMs, storedJob } from "./context.ts";
 
 export function observeQueue(context: JobContext, job: JobFields): QueueFacts | undefined {

@@ -4,6 +4,7 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { group } from "#api/labels.ts";
 import { functions } from "#api/resources.ts";
+import { lacksCapacity } from "#api/runs/spec.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -77,7 +78,7 @@ export async function loadBeside<T>(
 ): Promise<T> {
   const abortController = new AbortController();
   const isBlocked = ({ spec, status }: Run) =>
-    spec.runtime === predecessor.spec.runtime && status?.reason === "InsufficientCapacity";
+    spec.runtime === predecessor.spec.runtime && lacksCapacity(status?.reason);
   async function freeSlot(): Promise<unknown> {
     for (;;) {
       await sleep(clock, slotWaitMs, abortController.signal);

@@ -56,7 +56,8 @@ export function autoscalingRules(cluster: SimulatedCluster, report: Report): Rul
       .objects(replicaSets)
       .filter((other) => other.metadata.ownerReferences?.[0]?.uid === owner?.uid && imageOf(other) === imageOf(set))
       .reduce((sum, { spec }) => sum + (spec.replicas ?? 1), 0);
-    if (runtime.spec.autoscaling.maxResources && replicas > before && total > runtime.spec.autoscaling.maxReplicas)
+    const { maxResources, maxReplicas, minReplicas = runtime.spec.replicas ?? 1 } = runtime.spec.autoscaling;
+    if (maxResources && replicas > before && total > Math.max(maxReplicas, minReplicas + 1))
       report("a pool never grows beyond its maximum", subject, `${total} replicas of all sizes`);
     // A rollout removes the Pods of an earlier template after the drain timeout, even if they have work.
     const isCurrent =
