@@ -30,20 +30,15 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/*
 COPY images/launcher.c images/collect.sh /build/
 COPY --from=bundle /dist/launcher.h /dist/node /dist/terminal.node /build/
-RUN /build/collect.sh /build /image && mkdir -p /image/var/cache /cache/kruntimes
+RUN /build/collect.sh /build /image
 
 FROM scratch
 COPY --from=files /image /
-COPY --from=files --chown=65532:65532 /cache /var/cache
 COPY --from=bundle /dist/app /usr/lib/kruntimes/app
 # krt, which `helm test` runs, reads its version two directories above the programs.
 COPY package.json /usr/lib/
 USER 65532:65532
-ENV PATH=/usr/bin HOME=/tmp NODE_COMPILE_CACHE=/var/cache/kruntimes
-# Compiling would take a third of the time that the agent of every new Pod needs to start. Node uses the bytecode only
-# with the same user, V8 options and CPU features. Otherwise, it compiles as usual. The pattern omits the entry points.
-RUN ["/usr/lib/kruntimes/node", "--max-semi-space-size=16", "--eval", \
-  "for (const chunk of fs.globSync('/usr/lib/kruntimes/app/*-????????.mjs')) import(chunk)"]
+ENV PATH=/usr/bin HOME=/tmp
 # Node sizes its young generation by the container's memory limit. With 512 MiB, a Pod that prints a lot would spend half
 # of its CPU time on garbage collection. The additional memory is allocated only when it is needed.
-ENTRYPOINT ["/usr/lib/kruntimes/tini", "--", "/usr/lib/kruntimes/node", "--max-semi-space-size=16", "/usr/lib/kruntimes/app/kruntimes.mjs"]
+ENTRYPOINT ["/usr/lib/kruntimes/tini", "--", "/usr/lib/kruntimes/node", "--max-semi-space-size=16", "/usr/lib/kruntimes/app/kruntimes.cjs"]

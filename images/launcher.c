@@ -1,5 +1,6 @@
 // Starts our Node with its own loader and libraries, so that the image around it may have any libc or none. Linked
 // statically; a shell script would drop variables whose names no shell takes, such as spring.profiles.active.
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -15,11 +16,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "launcher.h" // generated: NODE_ARGUMENTS, STEP_NODE_ARGUMENTS, KEPT_VARIABLES, KEPT_PREFIX, INCOMPLETE_MARKER
+#include "launcher.h" // generated: NODE_ARGUMENTS, STEP_NODE_ARGUMENTS, KEPT_VARIABLES, KEPT_PREFIX, EXECUTOR_FILES, INCOMPLETE_MARKER
 
 static const char *const node_arguments[] = {NODE_ARGUMENTS};
 static const char *const step_node_arguments[] = {STEP_NODE_ARGUMENTS};
 static const char *const kept_variables[] = {KEPT_VARIABLES};
+static const char *const executor_files[] = {EXECUTOR_FILES};
 #define COUNT(array) (sizeof(array) / sizeof(*(array)))
 
 extern char **environ;
@@ -67,12 +69,32 @@ static void wait_for_copy(const char *here) {
   }
 }
 
-static int copy_file(const char *from, const char *to, const char *name) {
+// Copies a file or a directory, and returns whether that succeeded. `name` begins with a slash.
+static int copy(const char *from, const char *to, const char *name) {
+  struct stat source;
+  if (stat(joined(from, name), &source) != 0) return 0;
+  if (S_ISDIR(source.st_mode)) {
+    DIR *entries = mkdir(joined(to, name), 0755) == 0 ? opendir(joined(from, name)) : NULL;
+    if (entries == NULL) return 0;
+    for (struct dirent *entry; errno = 0, (entry = readdir(entries)) != NULL;) {
+      if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) continue;
+      if (!copy(from, to, joined(joined(name, "/"), entry->d_name))) return 0;
+    }
+    return errno == 0 && closedir(entries) == 0;
+  }
   int in = open(joined(from, name), O_RDONLY | O_CLOEXEC);
-  int out = open(joined(to, name), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0555);
+  int out = open(joined(to, name), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, source.st_mode & 0555);
   ssize_t sent = -1;
   while (in >= 0 && out >= 0 && (sent = sendfile(out, in, NULL, 1 << 30)) > 0) continue;
-  return sent == 0 && close(out) == 0;
+  return sent == 0 && close(in) == 0 && close(out) == 0;
+}
+
+static int copy_rest(const char *here, const char *target) {
+  if (mkdir(joined(target, "/app"), 0755) != 0) return 0;
+  for (size_t i = 0; i < COUNT(executor_files); i++) {
+    if (!copy(here, target, joined("/", executor_files[i]))) return 0;
+  }
+  return unlink(joined(target, "/" INCOMPLETE_MARKER)) == 0;
 }
 
 // Copies the command of the user's container and ends the hook, so that the kubelet can start that container while the rest is
@@ -83,7 +105,7 @@ static int inject_in_background(const char *here, const char *target) {
   if (statvfs(target, &volume) != 0 || volume.f_bavail * volume.f_frsize < 512 << 20) return 0;
   if (access(joined(target, "/tini"), F_OK) == 0) return 0;
   if (close(open(joined(target, "/" INCOMPLETE_MARKER), O_WRONLY | O_CREAT, 0644)) != 0) return 0;
-  if (!copy_file(here, target, "/tini") || !copy_file(here, target, "/kruntimes")) return 0;
+  if (!copy(here, target, "/tini") || !copy(here, target, "/kruntimes")) return 0;
   int null = open("/dev/null", O_RDWR | O_CLOEXEC);
   pid_t child = null < 0 ? -1 : fork();
   if (child < 0) return 0;
@@ -152,11 +174,14 @@ int main(int count, char **arguments) {
   for (size_t i = 0; i < option_count; i++) command[next++] = (char *)options[i];
   // The agent needs the larger heap that the entry point of the image gives it.
   if (count > 1 && strcmp(arguments[1], "agent") == 0) command[next++] = "--max-semi-space-size=16";
-  command[next++] = joined(here, is_step ? "/app/github-step/main.cjs" : "/app/kruntimes.mjs");
+  command[next++] = joined(here, is_step ? "/app/github-step/main.cjs" : "/app/kruntimes.cjs");
   for (int i = 1; i < count; i++) command[next++] = arguments[i];
   int is_inject = count == 3 && strcmp(arguments[1], "inject") == 0 && strncmp(arguments[2], "--target=", 9) == 0;
   if (is_inject) create_user_workspace();
-  if (is_inject && inject_in_background(here, arguments[2] + 9)) command[next++] = "--part=rest";
+  if (is_inject && inject_in_background(here, arguments[2] + 9)) {
+    if (copy_rest(here, arguments[2] + 9)) return 0;
+    command[next++] = "--part=rest"; // Node retries until the copy succeeds
+  }
 
   set_aside();
   execv(command[0], command);

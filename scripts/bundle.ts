@@ -1,16 +1,16 @@
 /**
- * Builds the inputs of the platform image. `npm run bundle` writes `dist/app` (the same compiled programs as in the
- * package), `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
+ * Builds the inputs of the platform image. `npm run bundle` writes `dist/app` (the compiled programs of the package,
+ * and faster builds of the agent and the executor), `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
  */
 import { constants, copyFile, cp, mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { OutputChunk } from "rolldown";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
-import { incompleteMarker, unusedList } from "#runtime/injector/copy.ts";
+import { executorFiles, incompleteMarker } from "#runtime/injector/copy.ts";
 import { keptPrefix, keptVariables } from "#runtime/injector/kept-variables.ts";
 import { stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp, terminalPackage } from "./build/app.ts";
+import { buildPodPrograms } from "./build/pod-programs.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -18,34 +18,12 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 export async function bundle(directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory, { recursive: true });
-  const chunks = await buildApp(join(directory, "app"));
-  await writeFile(
-    join(directory, "app", unusedList),
-    unusedByExecutor(chunks)
-      .map((name) => `${name}\n`)
-      .join(""),
-  );
+  await buildApp(join(directory, "app"));
+  await buildPodPrograms(join(directory, "app"));
   await copyNode(join(directory, "node"));
   await copyTerminals(join(directory, "app/node_modules"), directory);
   await copyKoffi(join(directory, "app/node_modules"));
   await writeFile(join(directory, "launcher.h"), launcherHeader());
-}
-
-/**
- * Returns the chunks that `kruntimes executor` never loads. They are most of the files, and are not copied into Pods.
- */
-export function unusedByExecutor(chunks: readonly OutputChunk[]): string[] {
-  const has = (source: string) => (chunk: OutputChunk) => chunk.moduleIds.includes(join(root, source));
-  const sources = ["bin/programs/kruntimes.ts", "runtime/executor/command.ts"];
-  const used = new Set(sources.flatMap((source) => chunks.filter(has(source))));
-  for (const chunk of used) {
-    // The dynamic imports in the list of components lead to the other components.
-    const names = has("bin/programs/components.ts")(chunk)
-      ? chunk.imports
-      : [...chunk.imports, ...chunk.dynamicImports];
-    for (const other of chunks) if (names.includes(other.fileName)) used.add(other);
-  }
-  return chunks.filter((chunk) => !used.has(chunk)).map(({ fileName }) => fileName);
 }
 
 /** Copies the Node binary for this machine's architecture from the npm package. */
@@ -89,6 +67,7 @@ export function launcherHeader(): string {
     `#define STEP_NODE_ARGUMENTS ${list(stepNodeArguments)}`,
     `#define KEPT_VARIABLES ${list(keptVariables)}`,
     `#define KEPT_PREFIX ${JSON.stringify(keptPrefix)}`,
+    `#define EXECUTOR_FILES ${list(executorFiles)}`,
     `#define INCOMPLETE_MARKER ${JSON.stringify(incompleteMarker)}`,
     "",
   ].join("\n");

@@ -1,4 +1,5 @@
 import "./compile-cache.ts";
+import { runComponent } from "./run-component.ts";
 
 const { components } = await import("./components.ts");
 const [name = "", ...args] = process.argv.slice(2);
@@ -7,10 +8,4 @@ if (start === undefined) {
   console.error(`kruntimes: unknown component ${JSON.stringify(name)}; one of ${Object.keys(components).join(", ")}`);
   process.exit(2);
 }
-try {
-  await start(args);
-} catch (error) {
-  // A usage error needs only its message. Any other error is a bug, and its stack helps to find it.
-  console.error(error instanceof Error && error.name === "UsageError" ? error.message : error);
-  process.exit(1);
-}
+await runComponent(start, args);

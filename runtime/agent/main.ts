@@ -12,7 +12,7 @@ import { probeRoutes } from "#process/probes.ts";
 import { directorySize, diskUsage } from "#runtime/executor/usage/disk-reader.ts";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
-import { grpcChannel } from "#runtime/link/grpc-channel.ts";
+import { lazyGrpcChannel } from "#runtime/link/lazy-grpc.ts";
 import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
@@ -96,7 +96,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
     if (flags.port !== undefined) await serveHttp({ port: flags.port, early, logger, routes });
     return;
   }
-  const executor = new RemoteExecutor(directChannel(flags.socket, grpcChannel(flags.socket), systemClock));
+  const executor = new RemoteExecutor(directChannel(flags.socket, lazyGrpcChannel(flags.socket), systemClock));
   const disk = await diskOf(flags.workspaceRoot);
   const files = await openSystemFiles(flags.workspaceRoot, disk);
   const volume = (view: SystemFiles) => ({

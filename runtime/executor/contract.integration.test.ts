@@ -1,5 +1,6 @@
 import { directChannel } from "#runtime/link/direct-channel.ts";
 import { grpcChannel } from "#runtime/link/grpc-channel.ts";
+import { lazyGrpcChannel } from "#runtime/link/lazy-grpc.ts";
 import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { shellSubject } from "#runtime/testing/conformance.ts";
 import { describeExecutorContract } from "#runtime/testing/executor-contract.ts";
@@ -7,7 +8,7 @@ import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 import { systemClock } from "#system/clock.ts";
 
 const channels = {
-  "over gRPC": grpcChannel,
+  "over gRPC": lazyGrpcChannel,
   // Without a fallback.
   "called directly": (path: string) => directChannel(path, grpcChannel(`${path}.none`), systemClock),
 };

@@ -5,7 +5,7 @@ import { runtimeService, type ServiceOptions } from "#runtime/executor/service.t
 import { hidesSockets, keyedSocket } from "#runtime/link/abstract-socket.ts";
 import { directPath, type Listening } from "#runtime/link/channel.ts";
 import { serveDirectly } from "#runtime/link/direct-server.ts";
-import { serveGrpc } from "#runtime/link/grpc-server.ts";
+import { serveGrpc } from "#runtime/link/lazy-grpc.ts";
 
 /** The path of a Unix socket must fit in `sockaddr_un`, including its terminating zero byte. */
 const maxSocketPathBytes = 107;
@@ -40,11 +40,18 @@ export async function serve(options: ServerOptions): Promise<ExecutorServer> {
     chmodSync(path, 0o660); // the agent runs under the same group, and needs access regardless of the umask
     return listening;
   }
-  const listeners = requiresKey ? [] : [await open(socketPath, serveGrpc)];
+  const listeners: Listening[] = [];
+  // The direct socket opens first, so that a waiting agent does not load gRPC.
   try {
     if (!requiresKey) listeners.push(await open(directPath(socketPath), serveDirectly));
   } catch (error) {
     log.warn("the direct socket is unavailable; the agent will use gRPC, which is slower", { error });
+  }
+  try {
+    if (!requiresKey) listeners.push(await open(socketPath, serveGrpc));
+  } catch (error) {
+    await Promise.all(listeners.map((listener) => listener.close()));
+    throw error;
   }
   if (requiresKey || (options.abstractSocket ?? hidesSockets(dirname(socketPath)))) {
     const { address, admit, publish } = keyedSocket(socketPath, clock);

@@ -1,5 +1,5 @@
 /** Exposes an executor's executions as the contract's `Runtime` service, independent of the transport. */
-import { status } from "@grpc/grpc-js";
+
 import type { Executions } from "#runtime/executor/executions.ts";
 import { deliver, type Reader } from "#runtime/executor/watch.ts";
 import {
@@ -14,6 +14,7 @@ import {
   StillRunningError,
 } from "#runtime/executor-client.ts";
 import type { Failure, Service } from "#runtime/link/channel.ts";
+import { status } from "#runtime/link/status.ts";
 import { eventToWire, idFromWire, killCauseFromWire, requestFromWire, summaryToWire } from "#runtime/proto/convert.ts";
 import { toMicros } from "#runtime/proto/time.ts";
 import type { Clock, Logger } from "#system/ports.ts";
@@ -89,7 +90,7 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
   };
 }
 
-function codeOf(error: Error): status {
+function codeOf(error: Error): Failure["code"] {
   if (error instanceof BootIdChangedError || error instanceof StillRunningError) return status.FAILED_PRECONDITION;
   if (error instanceof AttemptEndedError) return status.ALREADY_EXISTS;
   if (error instanceof InvalidExecuteRequestError) return status.INVALID_ARGUMENT;

@@ -6,7 +6,6 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
-  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -19,14 +18,20 @@ export const component = "inject";
 /** The command of the user's container. */
 const launcher = ["tini", "kruntimes"];
 
-/** The files that the executor needs to start. They are collected when the image is built. */
-const needed = [...launcher, "node", "lib/ld.so", "app/kruntimes.mjs"];
+/** The files and directories that the launcher needs. images/launcher.c usually copies them, without starting Node.js. */
+export const executorFiles: readonly string[] = [
+  "node",
+  "lib",
+  "app/kruntimes.cjs",
+  "app/executor",
+  "app/github-step",
+  "app/node_modules",
+];
+
+const needed = [...launcher, ...executorFiles];
 
 /** The launcher waits while this file exists. */
 export const incompleteMarker = ".incomplete";
-
-/** Lists the files in `app/` that the executor does not need. */
-export const unusedList = "unused-by-executor.txt";
 
 /**
  * Copies the launcher, and returns whether the rest has to be copied. This runs whenever the agent starts, possibly
@@ -36,7 +41,7 @@ export const unusedList = "unused-by-executor.txt";
  */
 export function copyLauncher(source: string, target: string): boolean {
   for (const file of needed) {
-    if (statSync(join(source, file), { throwIfNoEntry: false })?.isFile()) continue;
+    if (existsSync(join(source, file))) continue;
     throw new UsageError(component, `${source} does not contain ${file}; inject works only in the kruntimes image`);
   }
   if (!statSync(target, { throwIfNoEntry: false })?.isDirectory()) {
@@ -53,23 +58,19 @@ export function copyLauncher(source: string, target: string): boolean {
 
 /** Copies the other files that the executor needs, and lets the launcher continue. @throws UsageError with advice */
 export function copyRest(source: string, target: string): void {
-  const unused = readFileSync(join(source, "app", unusedList), "utf8")
-    .split("\n")
-    .filter(Boolean);
-  const skipped = [...launcher, ...[unusedList, ...unused].map((name) => join("app", name))];
   writing(target, () => {
-    copy(source, target, new Set(skipped.map((name) => join(source, name))));
+    mkdirSync(join(target, "app"), { recursive: true });
+    for (const name of executorFiles) copy(join(source, name), join(target, name));
     rmSync(join(target, incompleteMarker), { force: true });
   });
 }
 
 /** Synchronous calls are several times faster for small files, and the Pod's first Run is waiting. */
-function copy(from: string, to: string, skipped?: ReadonlySet<string>): void {
-  if (from.endsWith(".map") || skipped?.has(from)) return;
+function copy(from: string, to: string): void {
   const stats = statSync(from);
   if (stats.isDirectory()) {
     mkdirSync(to, { recursive: true });
-    for (const name of readdirSync(from)) copy(join(from, name), join(to, name), skipped);
+    for (const name of readdirSync(from)) copy(join(from, name), join(to, name));
   } else {
     rmSync(to, { force: true });
     copyFileSync(from, to, constants.COPYFILE_FICLONE);

@@ -1,24 +1,32 @@
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { copyLauncher, copyRest, incompleteMarker, unusedList } from "./copy.ts";
+import { copyLauncher, copyRest, incompleteMarker } from "./copy.ts";
 import { main } from "./main.ts";
 
-const files = ["app/chunk.mjs", "app/kruntimes.mjs", "kruntimes", "lib/ld.so", "lib/libc.so.6", "node", "tini"];
+const files = [
+  "app/executor/main.cjs",
+  "app/github-step/main.cjs",
+  "app/kruntimes.cjs",
+  "app/node_modules/koffi/koffi.node",
+  "kruntimes",
+  "lib/ld.so",
+  "node",
+  "tini",
+];
 
 async function setup() {
   const directory = await mkdtemp(join(tmpdir(), "inject-"));
   const source = join(directory, "source");
   const target = join(directory, "target");
-  for (const subdirectory of [join(source, "app"), join(source, "lib"), target])
-    await mkdir(subdirectory, { recursive: true });
+  await mkdir(target);
   for (const file of files) {
+    await mkdir(dirname(join(source, file)), { recursive: true });
     await writeFile(join(source, file), `first ${file}`);
     await chmod(join(source, file), 0o755);
   }
   await writeFile(join(source, "app/gateway.mjs"), "");
-  await writeFile(join(source, "app", unusedList), "gateway.mjs\n");
   return { source, target, [Symbol.asyncDispose]: () => rm(directory, { recursive: true, force: true }) };
 }
 
@@ -61,9 +69,9 @@ test("a repeated injection finishes an interrupted one, and keeps the files that
 
 test("reports an incomplete source before anything is copied", async () => {
   await using fixture = await setup();
-  await rm(join(fixture.source, "lib/ld.so"));
+  await rm(join(fixture.source, "node"));
   await expect(inject(fixture.source, fixture.target)).rejects.toThrow(
-    /source does not contain lib\/ld.so; .*kruntimes image/,
+    /source does not contain node; .*kruntimes image/,
   );
   expect(await filesBelow(fixture.target)).toEqual([]);
 });

@@ -12,8 +12,8 @@ const programs = dirname(import.meta.dirname);
 const retryMs = 5000;
 
 /**
- * With `--part=rest`, the launcher has already copied itself, and this process runs in the background (see
- * images/launcher.c).
+ * With `--part=rest`, the launcher has copied itself, and failed to copy the rest. This process then runs in the
+ * background (see images/launcher.c).
  */
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseStrings(component, ["target", "part"], args);

@@ -2,14 +2,13 @@
  * Both ends of the `runtime.proto` calls, independent of the transport, which is gRPC or frames on a socket
  * (`direct-channel.ts`).
  */
-import type { status } from "@grpc/grpc-js";
 import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
 import type { services } from "#runtime/proto/gen/schema.gen.ts";
 import type { Name, TypedMethod } from "#runtime/proto/grpc.ts";
 
 /** Why a call failed, in the terms of gRPC. */
 export interface Failure {
-  readonly code: status;
+  readonly code: number;
   readonly details: string;
 }
 

@@ -8,10 +8,10 @@
  * window, because the executor sends little more than it retains until acknowledged.
  */
 import { createConnection, type Socket } from "node:net";
-import { status } from "@grpc/grpc-js";
 import { connectWithKey } from "#runtime/link/abstract-socket.ts";
 import { type Channel, callError, directPath, type Failure } from "#runtime/link/channel.ts";
 import { carryFrames, type Send } from "#runtime/link/frame-socket.ts";
+import { status } from "#runtime/link/status.ts";
 import { codec } from "#runtime/proto/grpc.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
 import type { Clock } from "#system/ports.ts";
@@ -110,7 +110,7 @@ export function directChannel(socketPath: string, fallback: Channel, clock: Cloc
 }
 
 /** Returns undefined if nothing listens on the path. */
-function connectTo(path: string): Promise<Socket | undefined> {
+export function connectTo(path: string): Promise<Socket | undefined> {
   return new Promise((resolve) => {
     const socket: Socket = createConnection(path, () => resolve(socket)).on("error", () => resolve(undefined));
   });

@@ -1,9 +1,9 @@
 /** Adapter: a service for the calls of `direct-channel.ts`. */
 import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
-import { status } from "@grpc/grpc-js";
 import type { AnyHandler, Listening, Service } from "#runtime/link/channel.ts";
 import { carryFrames } from "#runtime/link/frame-socket.ts";
+import { status } from "#runtime/link/status.ts";
 import { services } from "#runtime/proto/gen/schema.gen.ts";
 import { codec, type Name } from "#runtime/proto/grpc.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";

@@ -1,4 +1,5 @@
-/** Adapter: a service over gRPC on a unix socket. */
+/** Adapter: a service over gRPC, on the connections that `lazy-grpc.ts` accepts. */
+import type { Socket } from "node:net";
 import {
   Server,
   ServerCredentials,
@@ -14,8 +15,11 @@ import { messageBytes } from "#runtime/proto/limits.ts";
 
 type WatchCall = ServerWritableStream<Messages["WatchRequest"], Messages["WatchResponse"]>;
 
-/** @throws when the path cannot be bound */
-export async function serveGrpc(socketPath: string, service: Service): Promise<Listening> {
+export interface GrpcServer extends Listening {
+  accept(socket: Socket): void;
+}
+
+export function createGrpcServer(service: Service): GrpcServer {
   const server = new Server({
     "grpc.max_receive_message_length": messageBytes,
     "grpc.max_send_message_length": messageBytes,
@@ -30,14 +34,9 @@ export async function serveGrpc(socketPath: string, service: Service): Promise<L
     ...Object.fromEntries(handlers),
     Watch: (call: WatchCall) => void watch(service, call),
   });
-  await new Promise<void>((resolve, reject) => {
-    server.bindAsync(`unix:${socketPath}`, ServerCredentials.createInsecure(), (error) =>
-      error === null
-        ? resolve()
-        : reject(new Error(`cannot serve on ${socketPath}: ${error.message}`, { cause: error })),
-    );
-  });
+  const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   return {
+    accept: (socket) => injector.injectConnection(socket),
     close: () => new Promise((resolve) => server.tryShutdown(() => resolve())),
     abort: () => server.forceShutdown(),
   };

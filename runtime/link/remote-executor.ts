@@ -1,6 +1,5 @@
 /** The executor client that uses a channel to its server. */
 
-import { status } from "@grpc/grpc-js";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import {
   type AccountRequest,
@@ -23,6 +22,7 @@ import {
   StillRunningError,
 } from "#runtime/executor-client.ts";
 import type { CallError, Channel } from "#runtime/link/channel.ts";
+import { status } from "#runtime/link/status.ts";
 import {
   breachFromWire,
   eventFromWire,

@@ -27,7 +27,7 @@ export interface BenchContext {
 }
 
 const components =
-  /kruntimes\.mjs (agent|executor|scheduler|controller|webhook|run-extension-api) |\/(kube-apiserver|etcd) /;
+  /kruntimes\.[cm]js (agent|executor|scheduler|controller|webhook|run-extension-api) |\/(kube-apiserver|etcd) /;
 export const componentOf = (command: string): string | undefined => components.exec(command)?.slice(1).find(Boolean);
 
 export async function openBenchContext(

@@ -2,7 +2,7 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type OutputChunk, type Plugin, rolldown } from "rolldown";
+import { type Plugin, rolldown } from "rolldown";
 import { buildPage } from "#console/assets/build-page.ts";
 import { programPaths } from "#runtime/agent/interpreters/program-files.ts";
 import { embeddedInterpreters } from "./interpreters.ts";
@@ -55,10 +55,8 @@ function rewriteImport(_: string, defaultName: string | undefined, names: string
  * that stack traces stay readable.
  *
  * Also writes the licences of the bundled packages and the bill of materials.
- *
- * @returns the written files, with the modules of each chunk
  */
-export async function buildApp(directory: string): Promise<readonly OutputChunk[]> {
+export async function buildApp(directory: string): Promise<void> {
   const page = await buildPage();
   const plugins = [embeddedInterpreters(), embeddedModels(), embeddedPage(page)];
   const build = await rolldown({
@@ -89,7 +87,6 @@ export async function buildApp(directory: string): Promise<readonly OutputChunk[
   const packages = await compiledPackages([...chunks.flatMap((chunk) => chunk.moduleIds), ...embedded]);
   await writeFile(join(directory, "LICENSES.txt"), await licences(packages));
   await writeFile(join(directory, "sbom.cdx.json"), JSON.stringify(await appSbom(root, packages), null, 1));
-  return chunks;
 }
 
 if (import.meta.main) await buildApp(resolve(process.argv[2] ?? "dist/app"));

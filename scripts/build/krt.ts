@@ -59,7 +59,7 @@ const lazyWrappers: Plugin = {
 /**
  * undici's entry point also initializes fetch, WebSockets, caches, mocks and HTTP/2, which the API clients do not use.
  */
-function connectionPoolOnly(): Plugin {
+export function connectionPoolOnly(): Plugin {
   const id = join(root, "node_modules/undici/connection-pool.mjs");
   const code = `import request from "./lib/api/api-request.js";
     import Dispatcher from "./lib/dispatcher/dispatcher.js";

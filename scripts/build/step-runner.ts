@@ -11,10 +11,16 @@ export async function buildStepRunner(directory: string): Promise<void> {
   await writeCommonJs({ main: "bin/programs/github-step-loader.ts" }, directory);
   const chunks = await writeCommonJs({ runner: "bin/programs/github-step.ts" }, directory);
   // The other chunks belong to actions such as setup-node, which take much longer to run than to load.
-  const files = chunks
-    .filter(({ isEntry, moduleIds }) => isEntry || moduleIds.some((id) => id.includes("/node_modules/yaml/")))
-    .map(({ fileName }) => fileName);
-  // A fixed seed and relative paths make the bytecode reproducible. NODE_OPTIONS could set V8 flags that a step does
+  await writeBytecode(
+    directory,
+    chunks.filter(({ isEntry, moduleIds }) => isEntry || moduleIds.some((id) => id.includes("/node_modules/yaml/"))),
+  );
+}
+
+/** Writes the bytecode that `chunkLoader` uses next to the chunks. */
+export async function writeBytecode(directory: string, chunks: readonly OutputChunk[]): Promise<void> {
+  const files = chunks.map(({ fileName }) => fileName);
+  // A fixed seed and relative paths make the bytecode reproducible. NODE_OPTIONS could set V8 flags that a Pod does
   // not have.
   const args = ["--random-seed=1", join(import.meta.dirname, "code-cache.ts"), ...files];
   await promisify(execFile)(process.execPath, args, { cwd: directory, env: {} });

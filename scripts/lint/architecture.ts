@@ -112,6 +112,8 @@ export const adapters: readonly string[] = [
   "runtime/link/abstract-socket.ts",
   "runtime/link/direct-channel.ts",
   "runtime/link/direct-server.ts",
+  "runtime/link/grpc-server.ts",
+  "runtime/link/lazy-grpc.ts",
   "runtime/executor/memory/cgroup.ts",
   "runtime/executor/memory/limit-cgroup.ts",
   "runtime/executor/memory/oom.ts",

@@ -19,7 +19,7 @@ const killer = `
   for (const pid of readdirSync("/proc").filter((name) => /^[0-9]+$/.test(name) && name !== "1" && Number(name) !== process.pid)) {
     let command = "";
     try { command = readFileSync("/proc/" + pid + "/cmdline", "utf8"); } catch {}
-    if (command.includes("kruntimes.mjs")) process.kill(Number(pid), "SIGKILL");
+    if (/kruntimes[.][cm]js/.test(command)) process.kill(Number(pid), "SIGKILL");
   }
 `;
 

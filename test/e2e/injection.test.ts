@@ -1,5 +1,6 @@
 /** The executor that the platform image injects must work in any user image. */
 
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
@@ -21,17 +22,18 @@ const inject = [
   "/usr/lib/kruntimes/tini",
   "--",
   "/usr/lib/kruntimes/node",
-  "/usr/lib/kruntimes/app/kruntimes.mjs",
+  "/usr/lib/kruntimes/app/kruntimes.cjs",
   "inject",
 ];
 
 let roots: Roots;
 let programs: string;
+let platform: string;
 
 beforeAll(async () => {
   roots = await Roots.make();
   programs = await roots.writable("kruntimes");
-  const platform = await roots.export("kruntimes");
+  platform = await roots.export("kruntimes");
   // Twice, as after a restart of the Pod's sandbox.
   for (const _ of [1, 2]) {
     const { code, output } = await runInRoot(platform, [...inject, "--target=/kruntimes"], {
@@ -93,6 +95,18 @@ async function startExecutor(
 test("the injected files are complete and read-only", async () => {
   expect((await readdir(programs)).sort()).toEqual(["app", "kruntimes", "lib", "node", "tini"]);
   expect((await readdir(join(programs, "lib"))).sort()).toContain("ld.so");
+});
+
+test("the hook copies the same files without Node.js", async () => {
+  await rm(join(platform, "usr/lib/kruntimes/app/kruntimes.mjs"));
+  const copy = await roots.writable("hook");
+  const script = `/usr/lib/kruntimes/kruntimes inject --target=/kruntimes
+    while [ -e /kruntimes/${incompleteMarker} ]; do :; done`;
+  const finished = await runInRoot(platform, ["/bin/sh", "-ec", script], { mounts: { "/kruntimes": copy } });
+  expect(finished).toEqual({ code: 0, output: "" });
+  const list = (cwd: string) =>
+    execFileSync("sh", ["-c", "find . -type f -printf '%p %m ' -exec cksum {} ';' | sort"], { cwd, encoding: "utf8" });
+  expect(list(copy)).toBe(list(programs));
 });
 
 test("the launcher waits until the copy is complete", async () => {

@@ -124,7 +124,7 @@ describe.runIf(ownCluster)("an isolated job", () => {
     // The agent's token, Secrets and store are in other mounts, and its process is in another namespace.
     const confined = [
       "test ! -e /var/run/secrets/kubernetes.io -a ! -e /references -a ! -e /artifacts",
-      "! grep -qs 'kruntimes.mjs.[a]gent' /proc/[0-9]*/cmdline",
+      "! grep -qs 'kruntimes.cjs.[a]gent' /proc/[0-9]*/cmdline",
       "! mknod /tmp/disk b 8 0",
       "! touch /kruntimes/file",
       "test $((0x$(sed -n 's/CapBnd:.//p' /proc/self/status) & (1 << 13))) = 0",

@@ -56,21 +56,30 @@ test("scanners can identify the Debian packages that the image's files come from
 });
 
 test("an unknown component is reported with the list of valid components", async () => {
-  const entry = ["/usr/lib/kruntimes/node", "/usr/lib/kruntimes/app/kruntimes.mjs"];
+  const entry = ["/usr/lib/kruntimes/node", "/usr/lib/kruntimes/app/kruntimes.cjs"];
   const { code, output } = await runInRoot(root, [...entry, "x"]);
   expect(output).toMatch(/unknown component "x"; one of .*agent, executor, .*inject/);
   expect(code).toBe(2);
 });
 
-test("the agent starts from the bytecode in the image", async () => {
+test.each([
+  ["agent", 65532],
+  ["agent", 1000],
+  ["executor", 1000],
+])("the %s of user %i starts from bytecode, and does not load gRPC", async (component, user) => {
   const dockerfile = await readFile(new URL("../../Dockerfile", import.meta.url), "utf8");
   const entrypoint: string[] = JSON.parse(/^ENTRYPOINT (.*)$/m.exec(dockerfile)?.[1] ?? "");
-  const cache = /NODE_COMPILE_CACHE=(\S+)/.exec(dockerfile)?.[1] ?? "";
-  const { output } = await runInRoot(root, [...entrypoint, "agent"], {
-    env: { ...env, NODE_COMPILE_CACHE: cache, NODE_DEBUG_NATIVE: "COMPILE_CACHE" },
-  });
-  expect(output).toMatch(/app\/main-\S+ was accepted/);
-  expect(output).not.toContain("was rejected");
+  const program = `vm.Script = class extends vm.Script {
+      constructor(source, options) {
+        super(source, options);
+        console.log(options.filename, this.cachedDataRejected === false ? "accepted" : "compiled");
+      }
+    };
+    require(process.argv[1]);`;
+  const command = [...entrypoint.toSpliced(-1, 0, "--eval", program), component];
+  const { output } = await runInRoot(root, command, { env, user });
+  expect(output).toMatch(new RegExp(`${component}/main.cjs accepted.* is required`, "s"));
+  expect(output).not.toMatch(/ compiled$|grpc-(channel|server)/m);
 });
 
 /** A repository with one commit, served as plain files. */

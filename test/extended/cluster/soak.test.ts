@@ -24,7 +24,7 @@ function sample() {
     .scan()
     .filter(({ pid }) => textOf(`/proc/${pid}/environ`).includes("KUBERNETES_SERVICE_HOST="));
   const programs = inPods.flatMap(({ pid }) => {
-    const [, name] = /^(?!.*tini).*kruntimes\.mjs\0([\w-]+)/s.exec(textOf(`/proc/${pid}/cmdline`)) ?? [];
+    const [, name] = /^(?!.*tini).*kruntimes\.[cm]js\0([\w-]+)/s.exec(textOf(`/proc/${pid}/cmdline`)) ?? [];
     return name === undefined ? [] : [{ name, pid, files: readdirSync(`/proc/${pid}/fd`).length }];
   });
   return { processes: inPods.length, programs };
