@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { annotations } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { gitSourceArtifact } from "#api/sources/git.ts";
 import { changesBetween, pageName } from "#api/workflows/job-changes.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
@@ -131,6 +132,16 @@ test("a WorkflowRun that copied the reference also holds it, even after the Run 
   await client.of(runs).delete({ name: "build", namespace: "default" });
   expect((await sendRequest(path("?workflowRun=flow"))).body.equals(content)).toBe(true);
   expect((await sendRequest(path())).code).toBe(404);
+});
+
+test("a Run holds the Git commit that it has stored, although Runs share that entry", async () => {
+  const source = { ...(await put("content", content, "source_abc")), name: gitSourceArtifact };
+  const sourcePath = "/runs/source_abc/artifacts/content?run=build";
+  expect((await sendRequest(sourcePath)).code).toBe(404);
+  const run = await client.of(runs).get({ name: "build", namespace: "default" });
+  await client.of(runs).update({ ...run, status: { phase: "Pending", artifactRefs: [source] } }, "status");
+  const { code, body } = await sendRequest(sourcePath);
+  expect([code, body.equals(content)]).toEqual([200, true]);
 });
 
 test("the pages of a large WorkflowRun are read only for an artifact that its summary omits", async () => {

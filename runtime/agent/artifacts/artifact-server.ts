@@ -11,6 +11,7 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
+import { isSourceEntry } from "#stores/location.ts";
 import {
   ArtifactInvalidError,
   ArtifactMissingError,
@@ -173,7 +174,9 @@ async function refsOf(
   const ref = { namespace, name: holder.name };
   if (holder.kind === "Run") {
     const run = await stored.of(runs).get(ref, signal);
-    return { holder: run, refs: run.metadata.uid === runUid ? (run.status?.artifactRefs ?? []) : [] };
+    // A Run stores a Git commit in a shared entry, and all other artifacts in the entry with its UID.
+    const mayHold = run.metadata.uid === runUid || isSourceEntry(runUid);
+    return { holder: run, refs: mayHold ? (run.status?.artifactRefs ?? []) : [] };
   }
   const run = await stored.of(workflowRuns).get(ref, signal);
   const listed = jobArtifacts(run);
