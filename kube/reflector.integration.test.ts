@@ -309,6 +309,22 @@ test.each(Object.entries(outages))("a server that %s is retried often, and then 
   expect(server.count("list")).toBe(lists + 1);
 });
 
+test("a list that always breaks on a later page is repeated with a growing back-off", async () => {
+  const { server, clock, informer, stop } = await setup();
+  server.always(isList, ({ request, incoming, response }) => {
+    if (request.query?.continue !== undefined) return void incoming.socket.destroy();
+    const page = { metadata: { resourceVersion: "9", continue: "next" }, items: [] };
+    response.writeHead(200, { "content-type": "application/json" }).end(JSON.stringify(page));
+  });
+  informer.start(stop.signal);
+  for (let failures = 1; failures < 8; failures++) {
+    await eventually("the list has failed", () => informer.stats().failures === failures);
+    clock.runNext();
+  }
+  await eventually("the list has failed", () => informer.stats().failures === 8);
+  expect((clock.nextDue() ?? 0) - clock.now()).toBeGreaterThan(10_000);
+});
+
 test("a server that loses every version is not listed in a hot loop", async () => {
   const context = await setup();
   const { server, clock, informer, stop } = context;

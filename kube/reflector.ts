@@ -198,7 +198,8 @@ export class Reflector<T extends KubeObject> {
           bytes = n;
         },
       });
-      const page = await this.#response(request);
+      // A server that has sent the first page is not down, and repeating the earlier pages quickly would overload it.
+      const page = await (token === undefined ? this.#response(request) : request);
       if (bytes > LARGE_PAGE_BYTES) this.#pageSize = Math.max(MIN_PAGE_SIZE, this.#pageSize >> 1);
       for (const [i, item] of page.items.entries()) {
         // Servers that ignore the limit must not block the event loop.
