@@ -1,6 +1,7 @@
 /** Both SDKs select the files that Git selects. Set FAST_CHECK_SEED to try other layouts. */
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
 import { appendFile, mkdir, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -189,6 +190,29 @@ test.each([
   const root = await repositoryOf({ ...files, ".gitignore": "*.log", ".git/info/exclude": "/src/mine" });
   vi.stubEnv(variable, value);
   expect(await select(`${root}/src`)).toMatchObject([{ files: expected }]);
+});
+
+test("a linked worktree uses the shared exclude file, even if it belongs to another user", async () => {
+  const root = await repositoryOf({ app: "", ".git/info/exclude": "mine" });
+  git(root, "add", ".");
+  git(root, "commit", "--quiet", "--message=one");
+  git(root, "worktree", "add", "--quiet", "linked");
+  await writeFile(`${root}/linked/mine`, "");
+  vi.stubEnv("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1");
+  expect(await select(`${root}/linked`)).toMatchObject([{ files: ["app"] }]);
+});
+
+test("Git starts no program that the repository configures", async () => {
+  const root = await repositoryOf(empty("src/app"));
+  const marker = join(await folderOf({}), "started");
+  // Git tries to fetch this missing file when it checks whether src/app is ignored.
+  git(root, "update-index", "--add", "--cacheinfo", `100644,${"1".repeat(40)},src/.gitignore`);
+  git(root, "update-index", "--skip-worktree", "src/.gitignore");
+  git(root, "config", "remote.origin.url", root);
+  git(root, "config", "remote.origin.promisor", "true");
+  for (const key of ["remote.origin.uploadpack", "core.fsmonitor"]) git(root, "config", key, `touch ${marker}; false`);
+  await select(root);
+  expect(existsSync(marker)).toBe(false);
 });
 
 test("nothing is uploaded if Git cannot read the user's configuration", async () => {

@@ -1,9 +1,9 @@
 /** Adapter: asks Git which files of a directory belong to its repository. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, relative, sep } from "node:path";
+import { join, relative, resolve, sep } from "node:path";
 import { SourceFolderError } from "./folder-error.ts";
 
 /** The files that Git tracks or would add. Paths are relative to the listed directory, with `/` as the separator. */
@@ -52,7 +52,7 @@ export async function listGitFiles(repository: string, directory: string): Promi
   const scratch = await mkdtemp(join(tmpdir(), "kruntimes-ignore-"));
   try {
     await git(scratch, ["init", "--quiet", "--template="]);
-    const excludeFile = join(repository, ".git", "info", "exclude");
+    const excludeFile = join(await commonDirectory(repository), "info", "exclude");
     if (existsSync(excludeFile)) await cp(excludeFile, join(scratch, ".git", "info", "exclude"), { dereference: true });
     return await list(repository, directory, [`--git-dir=${join(scratch, ".git")}`, `--work-tree=${repository}`]);
   } catch (cause) {
@@ -63,6 +63,14 @@ export async function listGitFiles(repository: string, directory: string): Promi
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
+}
+
+/** In a submodule or a linked worktree, `.git` is a file that names the directory. See gitrepository-layout(5). */
+async function commonDirectory(repository: string): Promise<string> {
+  const read = async (file: string) => (await readFile(file, "utf8").catch(() => "")).trimEnd();
+  const gitFile = await read(join(repository, ".git"));
+  const gitDirectory = resolve(repository, gitFile.replace(/^gitdir: /, "") || ".git");
+  return resolve(gitDirectory, await read(join(gitDirectory, "commondir")));
 }
 
 async function list(repository: string, directory: string, options: readonly string[]): Promise<GitFiles | undefined> {
@@ -94,7 +102,9 @@ class GitError extends Error {
 const hookVariables = /^GIT_(DIR|WORK_TREE|COMMON_DIR|INDEX_FILE|OBJECT_DIRECTORY|\w+_PATHSPECS)$/;
 
 function git(directory: string, args: readonly string[]): Promise<string> {
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !hookVariables.test(name)));
+  const inherited = Object.entries(process.env).filter(([name]) => !hookVariables.test(name));
+  // A partial clone fetches a missing .gitignore, and a repository can configure any program as its transport.
+  const env = { ...Object.fromEntries(inherited), GIT_ALLOW_PROTOCOL: "none" };
   // A repository can configure any program as its file system monitor.
   const command = ["-C", directory, "-c", "core.fsmonitor=", ...args];
   return new Promise((resolve, reject) => {

@@ -46,11 +46,24 @@ def list_git_files(repository: Path, directory: Path) -> GitFiles | None:
     # repository applies the same ignore files, without reading the untrusted configuration.
     with tempfile.TemporaryDirectory(prefix="kruntimes-ignore-") as scratch:
         _git(Path(scratch), "init", "--quiet", "--template=")
-        exclude_file = repository / ".git" / "info" / "exclude"
+        exclude_file = _common_directory(repository) / "info" / "exclude"
         if os.path.exists(exclude_file):
             Path(scratch, ".git", "info").mkdir(exist_ok=True)
             shutil.copyfile(exclude_file, Path(scratch, ".git", "info", "exclude"))
         return _list(repository, directory, f"--git-dir={Path(scratch, '.git')}", f"--work-tree={repository}")
+
+
+def _common_directory(repository: Path) -> Path:
+    """In a submodule or a linked worktree, `.git` is a file that names the directory. See gitrepository-layout(5)."""
+    git_directory = repository / (_read(repository / ".git").removeprefix("gitdir: ") or ".git")
+    return git_directory / _read(git_directory / "commondir")
+
+
+def _read(file: Path) -> str:
+    try:
+        return os.fsdecode(file.read_bytes()).rstrip()
+    except OSError:
+        return ""
 
 
 def _list(repository: Path, directory: Path, *options: str) -> GitFiles | None:
@@ -68,6 +81,8 @@ def _list(repository: Path, directory: Path, *options: str) -> GitFiles | None:
 
 def _git(directory: Path, *args: str) -> bytes:
     env = {name: value for name, value in os.environ.items() if not _HOOK_VARIABLES.fullmatch(name)}
+    # A partial clone fetches a missing .gitignore, and a repository can configure any program as its transport.
+    env["GIT_ALLOW_PROTOCOL"] = "none"
     # A repository can configure any program as its file system monitor.
     command = ["git", "-C", os.fspath(directory), "-c", "core.fsmonitor=", *args]
     return subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True, check=True).stdout
