@@ -28,4 +28,4 @@ patches:
       apiVersion: v1
       kind: ConfigMap
       metadata: { name: workflow-controller-configmap }
-      data: { nodeEvents: "enabled: false" }
+      data: { config: "nodeEvents: { enabled: false }" }
