@@ -20,3 +20,15 @@ test.each<[string, object, object, boolean, string?]>([
   const write = { operation: "UPDATE", resource: "workflowruns", oldObject, object, isAuthorized } as const;
   expect(denials("artifact-deletion", write)).toEqual(message ? [expect.stringContaining(message)] : []);
 });
+
+test.each([
+  ["batches", annotations.retentionSeconds],
+  ["batches", annotations.runAttempt],
+  ["runs", annotations.runAttempt],
+] as const)("only a user who may delete %s can change their annotation %s", (resource, key) => {
+  const object = { metadata: { ...step.metadata, annotations: { [key]: "1" } } };
+  const deniedFor = (isAuthorized: boolean) =>
+    denials("artifact-deletion", { operation: "UPDATE", resource, oldObject: step, object, isAuthorized });
+  expect(deniedFor(false)).toEqual([expect.stringContaining("requires permission to delete")]);
+  expect(deniedFor(true)).toEqual([]);
+});

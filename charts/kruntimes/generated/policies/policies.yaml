@@ -817,9 +817,10 @@ spec:
         resources:
           - runs
           - workflowruns
+          - batches
   matchConditions:
     - name: changes-the-mark
-      expression: "(has(object.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') != (has(oldObject.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in oldObject.metadata.annotations ? oldObject.metadata.annotations['kruntimes.io/artifacts-deleted'] : '')"
+      expression: "(has(object.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') != (has(oldObject.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in oldObject.metadata.annotations ? oldObject.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') || (has(object.metadata.annotations) && 'kruntimes.io/retention-seconds' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/retention-seconds'] : '') != (has(oldObject.metadata.annotations) && 'kruntimes.io/retention-seconds' in oldObject.metadata.annotations ? oldObject.metadata.annotations['kruntimes.io/retention-seconds'] : '') || (has(object.metadata.annotations) && 'kruntimes.io/run-attempt' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/run-attempt'] : '') != (has(oldObject.metadata.annotations) && 'kruntimes.io/run-attempt' in oldObject.metadata.annotations ? oldObject.metadata.annotations['kruntimes.io/run-attempt'] : '')"
   variables:
     - name: mayDelete
       expression: authorizer.group('kruntimes.io').resource(request.resource.resource).namespace(request.namespace).name(request.name).check('delete').allowed()
@@ -827,10 +828,10 @@ spec:
     - expression: variables.mayDelete
       messageExpression: "'deleting artifacts requires permission to delete ' + request.resource.resource"
       reason: Forbidden
-    - expression: "has(oldObject.status) && has(oldObject.status.completionTime) && (has(object.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') == oldObject.status.completionTime"
+    - expression: "(has(object.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') == (has(oldObject.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in oldObject.metadata.annotations ? oldObject.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') || (has(oldObject.status) && has(oldObject.status.completionTime) && (has(object.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') == oldObject.status.completionTime)"
       messageExpression: "'the annotation kruntimes.io/artifacts-deleted must be the status.completionTime of a finished run, and cannot be removed; use krt artifact delete'"
       reason: Forbidden
-    - expression: "!(has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).exists(o, has(o.controller) && o.controller && o.kind == 'WorkflowRun')"
+    - expression: "(has(object.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in object.metadata.annotations ? object.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') == (has(oldObject.metadata.annotations) && 'kruntimes.io/artifacts-deleted' in oldObject.metadata.annotations ? oldObject.metadata.annotations['kruntimes.io/artifacts-deleted'] : '') || !(has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).exists(o, has(o.controller) && o.controller && o.kind == 'WorkflowRun')"
       messageExpression: "'this object is part of a WorkflowRun; delete the artifacts of that run instead'"
       reason: Forbidden
 ---
