@@ -3,7 +3,7 @@ import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { annotations } from "#api/labels.ts";
-import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { ConsoleFixture } from "./console-fixture.ts";
 import { job } from "./sample-workflows.ts";
@@ -72,8 +72,10 @@ test("the list shows failed jobs, stuck runs, nested gates and called workflows"
 });
 
 test("the list of Runs shows why a Run cannot start", async () => {
+  const spec = { runtime: "bahs", source: { inline: "true" } };
+  await fixture.cluster.create(runs, { metadata: { name: "typo", namespace }, spec });
   const page = await open("runs");
-  await page.getByText("Stuck: there is no Runtime bahs in namespace default").first().waitFor();
+  await page.getByText("Stuck: there is no Runtime bahs in namespace default").waitFor();
 });
 
 test("a rejected gate names the user", async () => {
