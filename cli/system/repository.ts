@@ -7,11 +7,14 @@ import type { InputFiles, Repository } from "../environment.ts";
 /** Every step receives the commit message as part of the event. */
 const maxMessageLength = 4096;
 
+/** A repository's configuration can name programs for both, and reading a folder should start neither. */
+const withoutHelpers = ["-c", "core.fsmonitor=false", "-c", "protocol.allow=never"];
+
 /** Returns undefined if Git is not installed, or returns no result. */
 async function git(directory: string, ...args: string[]): Promise<string | undefined> {
   try {
     const options = { timeout: 10_000, maxBuffer: 64 * 1024 * 1024 };
-    const { stdout } = await promisify(execFile)("git", ["-C", directory, ...args], options);
+    const { stdout } = await promisify(execFile)("git", ["-C", directory, ...withoutHelpers, ...args], options);
     return stdout.trim() || undefined;
   } catch {
     return undefined;
