@@ -4,6 +4,8 @@
 #   bench-cluster.sh prepare  starts three nodes, installs or updates this checkout with the recommended values, and installs
 #                             Argo Workflows. It repeats only the work that is outdated.
 #   bench-cluster.sh restore  removes all of that, except for the cached programs and images
+#
+# Argo is installed only if ARGO_DIR names a directory with its programs workflow-controller and argoexec, and its manifests/.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -14,7 +16,8 @@ root=$(cd "$here/../.." && pwd)
 namespace=kruntimes-bench
 argo_image=localhost/kruntimes-cluster/argo:1
 project_image=localhost/kruntimes-cluster/revenue:1
-argo_manifests=$programs/argo-manifests/bench
+argo=${ARGO_DIR:-}
+argo_manifests=$argo/manifests/bench
 
 # install_release RELEASE NAMESPACE CHART HELM-ARGUMENT...: unlike install.sh, this also applies changed recommended values.
 install_release() {
@@ -34,8 +37,7 @@ install_platform() {
 }
 
 import_peer_images() {
-  "$here/build.sh" workflow-controller argoexec >/dev/null
-  build_image "$argo_image" "$here/argo.Dockerfile" "$bin"
+  build_image "$argo_image" "$here/argo.Dockerfile" "$argo"
   build_image "$project_image" "$here/revenue.Dockerfile" "$root/examples/revenue" ${PIP_CERT:+--secret "id=ca,src=$PIP_CERT"}
   import_image "$argo_image"
   import_image "$project_image"
@@ -47,7 +49,7 @@ install_argo() {
   cp "$here/manifests/argo.yaml" "$argo_manifests/kustomization.yaml"
   kube apply --server-side --kustomize "$argo_manifests" >/dev/null
   kube rollout status deployment/workflow-controller --namespace "$namespace" --timeout 5m >/dev/null
-  say "Argo Workflows $argo_version is installed"
+  say "Argo Workflows is installed"
 }
 
 prepare() {
@@ -59,7 +61,7 @@ prepare() {
     kube wait --for=delete namespace/kruntimes --timeout=5m
   }
   store=$("$here/install-cluster.sh" store-image)
-  import_peer_images
+  [ -z "$argo" ] || import_peer_images
   "$here/nodes.sh" join
   install_platform
   # build-images.sh does not build the image of the Runtime node, which no benchmark uses.
@@ -67,11 +69,11 @@ prepare() {
     --values "$root/charts/kruntimes-runtimes/values-autoscaling.yaml" \
     --set imageRegistry=localhost,imageTag=test,runtimes.node.enabled=false \
     --set-string "artifacts.included.image.repository=${store%:*},artifacts.included.image.tag=${store##*:}"
-  install_argo
+  [ -z "$argo" ] || install_argo
 }
 
 restore() {
-  [ ! -d "$argo_manifests" ] || kube delete --ignore-not-found --kustomize "$argo_manifests"
+  [ -z "$argo" ] || kube delete --ignore-not-found --kustomize "$argo_manifests"
   "$here/install-cluster.sh" restore
 }
 

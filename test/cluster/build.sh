@@ -151,16 +151,6 @@ if needs kwok; then
   quiet "$go" get -tool sigs.k8s.io/kwok/cmd/kwok@v0.7.0
   program kwok sigs.k8s.io/kwok/cmd/kwok
 fi
-# Built only on request, for `npm run bench -- defaults`.
-if needs workflow-controller argoexec; then
-  module argobuild
-  from=github.com/argoproj/argo-workflows/v4
-  directory=$("$go" mod download -json "$from@v$argo_version" | sed -nE 's/^\s*"Dir": "(.*)",?$/\1/p')
-  cp -r --no-preserve=mode "$directory"/. . # in its own module, for the versions that it pins
-  cp workflow/executor/osspecific/signal_{darwin,linux}.go # a symbolic link, which Go modules omit
-  cp -r manifests/. "$programs/argo-manifests"
-  for name in workflow-controller argoexec; do program "$name" "./cmd/$name" "-X $from.version=v$argo_version"; done
-fi
 if needs health; then
   module healthbuild
   cp "$here/programs/health.go.txt" main.go
