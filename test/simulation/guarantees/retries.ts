@@ -14,6 +14,7 @@ import {
   allStepsOf,
   appliedBy,
   attemptOf,
+  compareJobId,
   definitionOf,
   dependenciesOf,
   ignoresCleanup,
@@ -162,6 +163,8 @@ function checkRetry(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: Wo
       guardsSupplied ||
       isStale ||
       isSelected(job) ||
+      // A run that ended without a plan makes one now, from the sources as they are now.
+      (id === compareJobId && old.status?.reuse?.jobs === undefined) ||
       // A matrix whose condition no longer holds is reopened only to be skipped as a whole.
       (job.key !== id && /(?<!!\()run\.attempt == 1/.test(String(spec.if))) ||
       canBeCleanupJob(spec.if) ||
