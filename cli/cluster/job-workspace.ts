@@ -31,7 +31,7 @@ export async function findWorkspace(
   if (found === undefined || reason !== undefined)
     throw unavailable(
       reason,
-      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space. To keep files longer, store them as artifacts.",
+      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space, or the capacity of their Pod. To keep files longer, store them as artifacts.",
     );
   return found;
 }

@@ -41,8 +41,11 @@ function shortageOf(
 
   const failure = conditionOf(current?.set.status?.conditions, "ReplicaFailure");
   if (current !== undefined && failure?.status === "True" && hasMissingPods(current)) {
-    const message = `Kubernetes rejected ${newPod}: ${failure.message?.replace(/^pods "[^"]*" is forbidden: /, "")}`;
-    return { reason: lacksQuota(current.set) ? "Unschedulable" : "NoReadyPods", message };
+    const message = `Kubernetes rejected ${newPod}: ${causeOf(failure.message ?? "")}`;
+    if (lacksQuota(current.set)) return { reason: "Unschedulable", message };
+
+    const advice = "compare the requests with the LimitRanges and ResourceQuotas of the namespace";
+    return { reason: "NoReadyPods", message: `${message}; ${advice}` };
   }
 
   for (const { pod } of activePodsIn(current)) {
@@ -57,6 +60,10 @@ function shortageOf(
   const message = `the request does not fit on any Pod of Runtime ${metadata.name}, and Pods of other sizes use all ${spec.autoscaling?.maxReplicas} replicas (autoscaling.maxReplicas)`;
   return { reason: "InsufficientCapacity", message };
 }
+
+/** A ReplicaSet keeps the message of its first failure, so the usage of a quota would be out of date. */
+const causeOf = (rejection: string): string =>
+  rejection.replace(/^pods "[^"]*" is forbidden: |^Pod "[^"]*" is invalid: /, "").replace(/ used: \S+/, "");
 
 const activePodsIn = (current: PoolSet | undefined) => (current?.pods ?? []).filter((poolPod) => !isInactive(poolPod));
 

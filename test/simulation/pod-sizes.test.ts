@@ -97,7 +97,11 @@ test("long jobs get all of their Pods, and short jobs get a few", async () => {
 
 test.each<[string, ClusterLimits, string]>([
   ["node", { cpu: 1.5 }, "a new Pod of Runtime bash has no node: 0/1 nodes are available: 1 Insufficient cpu."],
-  ["quota", { cpu: 64, quota: 1.5 }, "Kubernetes rejected a new Pod of Runtime bash: exceeded quota: team, requested"],
+  [
+    "quota",
+    { cpu: 64, quota: 1.5 },
+    "Kubernetes rejected a new Pod of Runtime bash: exceeded quota: team, requested: requests.cpu=1000m, limited",
+  ],
 ])("a full %s makes jobs wait with the explanation, beyond their timeout", async (_, limits, message) => {
   using team = await start(limits);
   await team.run("train", { steps: lasting(700), timeout: "12m", ...requesting({ cpu: 1 }), ...times(2) });
