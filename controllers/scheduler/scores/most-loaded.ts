@@ -9,5 +9,13 @@ import { isPacked } from "../snapshot.ts";
 export const mostLoaded: Score = {
   name: "most-loaded",
   weight: 1,
-  score: (run, pod, snapshot) => (isPacked(run, snapshot) ? Math.min(1, load(pod, run)) : 0),
+  score(run, pod, snapshot) {
+    if (!isPacked(run, snapshot)) return 0;
+    const share = Math.min(1, load(pod, run));
+    if (!run.interactive || snapshot.runtime?.sizes === undefined) return share;
+
+    // Sessions and functions outlast a burst, and each Pod that has one must stay.
+    const isPinned = pod.runs.values().some(({ interactive }) => interactive);
+    return (share + Number(isPinned)) / 2;
+  },
 };

@@ -4,6 +4,7 @@ import { makeView, makeWorkload, prefers } from "../testing/builders.ts";
 import { FakeClusterState } from "../testing/fake-cluster-state.ts";
 import type { Workload } from "../workload.ts";
 import { leastLoaded } from "./least-loaded.ts";
+import { mostLoaded } from "./most-loaded.ts";
 import { preferredAffinity } from "./preferred-affinity.ts";
 import { responsive } from "./responsive.ts";
 
@@ -99,4 +100,20 @@ test("a preferred anti-affinity for nodes also avoids the other Pods on the node
   expect(Object.keys(nodes).map((name) => preferredAffinity.score(run, cluster.pod(name), snapshot))).toEqual([
     0, 0, 1,
   ]);
+});
+
+test("in a pool with sizes, a session prefers a Pod that a session already keeps to a fuller Pod", () => {
+  const session = (name: string) => ({ ...makeWorkload(name), interactive: true });
+  const cluster = new FakeClusterState(makeView("kept", { runs: 4 }), makeView("busy", { runs: 4 }))
+    .put("kept", session("old"))
+    .put("busy", makeWorkload("a"), makeWorkload("b"));
+  const sizes = { capacity: {}, ceiling: {}, isolatedCapacity: {}, shortages: {} };
+
+  const bestFor = (run: Workload) => {
+    const { runtime, ...rest } = cluster.snapshot(run);
+    const snapshot = { ...rest, runtime: runtime && { ...runtime, packs: true as const, sizes } };
+    const scoreOf = (name: string) => mostLoaded.score(run, cluster.pod(name), snapshot);
+    return scoreOf("kept") > scoreOf("busy") ? "kept" : "busy";
+  };
+  expect([bestFor(session("new")), bestFor(makeWorkload("task"))]).toEqual(["kept", "busy"]);
 });
