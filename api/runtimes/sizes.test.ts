@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { amountsOf, type Quantities } from "../kubernetes/quantity.ts";
-import { capacityOfSize, largestOf, requestsOfSize, sizeFor, templateSize } from "./sizes.ts";
+import { capacityOfSize, largestOf, requestsOfSize, seesEnoughDemand, sizeFor, templateSize } from "./sizes.ts";
 import { capacityOf, isolatedCapacityOf, sizingOf } from "./spec.ts";
 
 const GiB = 2 ** 30;
@@ -44,4 +44,10 @@ test.each(["501m", "1100m", "7.999"])("a Pod for %s CPUs offers exactly that amo
 
 test.each(["", "[1]", '{"cpu":"many"}'])("the edited size %j requests nothing", (size) => {
   expect(requestsOfSize(size)).toEqual({});
+});
+
+test("a pool sees enough demand when the waiting work would fill all of its Pods", () => {
+  const sees = (spec: typeof sized, waitingForPods: number) =>
+    seesEnoughDemand({ metadata: { name: "bash", uid: "1" }, spec, status: { waitingForPods } });
+  expect([sees(sized, 7), sees(sized, 8), sees(specOf(resources), 8)]).toEqual([false, true, false]);
 });

@@ -3,9 +3,12 @@
  * Pod that requests what the Run requests. That Pod accepts only Runs of the same size.
  */
 import { isObject, parseJson, stableJson } from "#util/json.ts";
-import type { RuntimeSpec } from "../kinds/runtime.ts";
+import type { Runtime, RuntimeSpec } from "../kinds/runtime.ts";
 import { type Amounts, amountsOf, formatAmount, type Quantities } from "../kubernetes/quantity.ts";
 import { annotations } from "../labels.ts";
+
+/** The default number of concurrent Runs per Pod. */
+export const defaultRuns = 2;
 
 /** The requests that exceed the template, as canonical JSON such as `{"cpu":"2"}`. */
 export type Size = string;
@@ -79,3 +82,11 @@ export const capacityOfSize = (size: Size, { capacity }: Pick<Sizing, "capacity"
   ...capacity,
   ...amountsOf(requestsOfSize(size)),
 });
+
+/** Whether the waiting work would fill all Pods that the pool can have. It may still grow slowly, if its Runs are short. */
+export function seesEnoughDemand({ spec, status }: Runtime): boolean {
+  if (spec.autoscaling?.maxResources === undefined) return false;
+
+  const slots = amountsOf(spec.capacity?.resources ?? {})?.runs ?? defaultRuns;
+  return (status?.waitingForPods ?? 0) >= slots * spec.autoscaling.maxReplicas;
+}

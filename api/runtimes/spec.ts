@@ -2,12 +2,9 @@ import { parseDuration } from "#util/duration.ts";
 import type { RunSpec } from "../kinds/run.ts";
 import type { Runtime, RuntimeSpec } from "../kinds/runtime.ts";
 import { type Amounts, amountOf, amountsOf, formatAmount, type Quantities } from "../kubernetes/quantity.ts";
-import { ceilingOf, largestOf, reservedBy, type Sizing, settingOf } from "./sizes.ts";
+import { ceilingOf, defaultRuns, largestOf, reservedBy, type Sizing, settingOf } from "./sizes.ts";
 
 /** Accessors for a Runtime's spec, with defaults applied. */
-
-/** The default number of concurrent Runs per Pod. */
-export const defaultRuns = 2;
 
 /** The default drain timeout: five minutes. */
 export const defaultDrainMs = 300_000;

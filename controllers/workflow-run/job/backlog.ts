@@ -6,6 +6,7 @@
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { lacksCapacity } from "#api/runs/spec.ts";
+import { seesEnoughDemand } from "#api/runtimes/sizes.ts";
 import { autoscalingOf } from "#api/runtimes/spec.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
@@ -74,7 +75,7 @@ function waitsForFullPool(context: RunContext, run: Run): boolean {
   const runtime = context.runtimeOf(run.spec.runtime);
   if (runtime === undefined || run.status?.phase === "Running" || !isUnplaced(context, run)) return false;
   const maxReplicas = autoscalingOf(runtime.spec)?.maxReplicas ?? 0;
-  if ((runtime.status?.desiredReplicas ?? 0) < maxReplicas) return false;
+  if ((runtime.status?.desiredReplicas ?? 0) < maxReplicas && !seesEnoughDemand(runtime)) return false;
   return lacksCapacity(run.status?.reason ?? "InsufficientCapacity");
 }
 
