@@ -8,17 +8,18 @@ interface Wait {
   readonly message?: string | undefined;
 }
 
-/** Shows below a name in a list why the work has not started. */
-export function WaitLine({ wait, href }: { readonly wait: Wait | undefined; readonly href: string }) {
+/**
+ * Shows below a name in a list why the work has not started. Omit `href` if the name links to the same page, because a
+ * second link would cost a key press in every row.
+ */
+export function WaitLine({ wait, href }: { readonly wait: Wait | undefined; readonly href?: string }) {
   if (wait?.reason === undefined) return null;
   const { reason, message = reason } = wait;
   // A full cluster or quota usually recovers when other work finishes.
   const needsAction = isStuck(reason) && reason !== "Unschedulable";
-  return (
-    <a class={needsAction ? "waits stuck" : "waits"} href={href} title={message}>
-      {needsAction ? "Stuck" : "Waiting"}: {message}
-    </a>
-  );
+  const text = `${needsAction ? "Stuck" : "Waiting"}: ${message}`;
+  const props = { class: needsAction ? "waits stuck" : "waits", title: message, children: text };
+  return href === undefined ? <span {...props} /> : <a {...props} href={href} />;
 }
 
 /** The name column of a kind whose `status.reason` explains a wait in the given phase. */
@@ -33,7 +34,7 @@ export const nameAndWaitColumn = (
     return (
       <>
         <a href={href}>{name}</a>
-        {status?.phase === waitingPhase && <WaitLine wait={status} href={href} />}
+        {status?.phase === waitingPhase && <WaitLine wait={status} />}
       </>
     );
   },
