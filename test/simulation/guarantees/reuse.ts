@@ -76,6 +76,15 @@ const warningOf = ({ status }: WorkflowRun, id: string): readonly string[] | und
 
 const resultKeys = ["phase", "reason", "continued", "outputs", "artifacts", "steps"] as const;
 
+/** An adopted artifact belongs to the attempt that adopts it, because deletions and expiries count those attempts. */
+function asAdopted(job: JobView["status"], workflowRun: WorkflowRun): JobView["status"] {
+  if (job.artifacts === undefined) return job;
+
+  const runAttempt = attemptOf(workflowRun);
+  const artifacts = Object.entries(job.artifacts).map(([name, ref]) => [name, { ...ref, runAttempt }]);
+  return { ...job, artifacts: Object.fromEntries(artifacts) };
+}
+
 function checkAdopted(reuse: Reuse, job: JobView): void {
   const { cluster, workflowRun, earlier } = reuse;
   const { id, subject, spec, status } = job;
@@ -84,7 +93,7 @@ function checkAdopted(reuse: Reuse, job: JobView): void {
   const { name, uid } = earlier.metadata;
   const isCopy =
     before !== undefined &&
-    resultKeys.every((key) => jsonEqual(status[key], before.status[key])) &&
+    resultKeys.every((key) => jsonEqual(status[key], asAdopted(before.status, workflowRun)[key])) &&
     jsonEqual(status.origin, before.status.origin ?? { name, uid });
   const isExcluded = status.reason === "ConditionNotMet" || status.reason === "NeedsNotSucceeded";
   const isValid =
