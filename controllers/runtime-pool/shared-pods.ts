@@ -75,7 +75,7 @@ export function planSharedPods(pool: ObservedSharedPods, time: ReconcileTimer): 
   const main = plans.find(({ size }) => size === templateSize) as GroupPlan;
   const larger = plans.filter((plan) => plan !== main).sort((a, b) => (a.size < b.size ? -1 : 1));
 
-  // A fixed pool without Pods proves nothing, and must not keep the larger Pods.
+  // A fixed pool of zero Pods never starts the new template, so its larger Pods must not wait for that.
   const rollout = main.replicas === 0 ? undefined : rolloutOf(main.observed);
   const withRollout = (plan: GroupPlan): GroupPlan => {
     const replicas = rollout ? oldPodsToKeep(plan.observed.old, rollout) : 0;
@@ -165,7 +165,7 @@ function planMain(pool: ObservedSharedPods, group: Group, allowance: number, tim
 function mainScaling(pool: ObservedSharedPods, group: Group, allowance: number, time: ReconcileTimer) {
   const { runtime } = pool;
   const { observed } = group;
-  // A Pod of the template's size proves a new template, also for the larger Pods.
+  // Outdated larger Pods drain only after a Pod of the new template has started, so the pool needs at least one.
   const floor = pool.sets.some((placed) => isOutdatedLarger(pool, placed)) ? 1 : 0;
   if (!hasSizes(runtime.spec)) {
     const isShort = observed.old.length > 0 && rolloutOf(observed).shortage > 0;
@@ -183,7 +183,7 @@ function isOutdatedLarger({ hash }: ObservedSharedPods, { set }: PlacedSet): boo
   return size !== templateSize && set.metadata.labels?.[labels.templateHash] !== sizedHash(hash, size);
 }
 
-/** A larger Pod serves one Run at a time, so it starts as soon as a Pod of its own would. */
+/** Larger Pods have no growth limit. Each serves one Run at a time, and must start as soon as a plain Pod would. */
 function planLarger(pool: ObservedSharedPods, group: Group, allowance: number, time: ReconcileTimer): GroupPlan {
   const { current } = group.observed;
   const autoscaling = autoscalingOf(pool.runtime.spec);

@@ -4,7 +4,7 @@ import type { Filter, Verdict } from "../framework.ts";
 const otherSize: Verdict = { reason: "NoReadyPods", message: "of another size" };
 
 /**
- * A Run gets a Pod of its own size, so that a small Run cannot keep a large Pod from being removed. A Run with a bound
+ * A Pod must match the Run's size, so that a small Run cannot keep a large Pod from being removed. A Run with a bound
  * workspace has no choice, and may request less than the Run that chose the Pod.
  */
 export const size: Filter = {

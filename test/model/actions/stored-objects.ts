@@ -69,7 +69,7 @@ interface StoreContext extends Omit<StoredObjects, "run"> {
     | "earlierDeletion"
     | "deletedRuns"
     | "archived";
-  /** Whether the artifacts have attempt numbers, which those of release 0.4.0 lack. */
+  /** Whether the artifacts have attempt numbers. Release 0.4.0 stored none. */
   readonly hasAttempts: boolean;
   /** Whether to lose a workspace, a Batch or a child run. */
   loses(): boolean;
