@@ -76,7 +76,11 @@ const unitAndIntegration = [
       project(`integration:${name}`, [`test/${name}/**/*.test.ts`], { ...shared, exclude: [measuredSituations] }),
     ),
     project("integration:observers", [measuredSituations], shared),
-    project("integration:components", ["test/integration/*.test.ts"], compiled),
+    project(
+      "integration:components",
+      ["test/integration/*.test.ts", "test/integration/shared-rules/*.test.ts"],
+      compiled,
+    ),
   ],
   [folder("integration/local", scenarios), { name: "integration:mocks", include: moduleMocks, ...scenarios }],
   [
