@@ -80,7 +80,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "role.rbac.authorization.k8s.io/read-log created",
     },
     {
-      page: "docs/operations/administration.md",
+      page: "docs/reference/components.md",
       contains: "create role override",
       replace: { "my-team": namespace, "patch run stuck": "--as=somebody@example.com patch run stuck" },
       script: (block) =>
@@ -88,7 +88,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "run.kruntimes.io/stuck patched",
     },
     {
-      page: "docs/operations/administration.md",
+      page: "docs/reference/components.md",
       contains: "audit.log",
       script: (block) => save("audit.log", `{}\n${JSON.stringify(auditEvent)}`) + block,
       output: '"user": "somebody",',
