@@ -1,4 +1,4 @@
-/** The rules are in docs/concepts/reusing-results.md. */
+/** The rules are in docs/reference/reuse-rules.md. */
 import { expect } from "vitest";
 import type { FetchedSource } from "#api/kinds/git-source.ts";
 import type { JobSpec } from "#api/kinds/job.ts";

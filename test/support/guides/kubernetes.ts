@@ -168,13 +168,16 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
   },
   { page: "docs/development/statecharts.md", contains: "test:observers", reason: ".ci/run runs the command" },
   { page: "docs/development/statecharts.md", contains: "--decisions", reason: "mutation testing takes too long" },
-  ...["archive.secretName", "restore-archive", "annotate lease"].map((contains) => ({
-    page: "docs/operations/archive-setup.md",
-    contains,
+  ...[
+    { page: "docs/operations/archive-setup.md", contains: "archive.secretName" },
+    { page: "docs/reference/storage.md", contains: "restore-archive" },
+    { page: "docs/reference/storage.md", contains: "annotate lease" },
+  ].map((block) => ({
+    ...block,
     reason:
       "it needs PostgreSQL; test/extended/cluster/archive-outage.test.ts and archive-identity.test.ts run these commands",
   })),
-  { page: "docs/getting-started/local-cluster.md", contains: "docker run", reason: "it needs Docker" },
+  { page: "docs/reference/krt.md", contains: "docker run", reason: "it needs Docker" },
   { page: "docs/operations/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
   { page: "docs/operations/managed-clusters.md", contains: "oc adm policy", reason: "it needs OpenShift" },
   { page: "docs/operations/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },
