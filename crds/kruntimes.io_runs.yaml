@@ -1615,6 +1615,10 @@ spec:
                   description: Time at which the current attempt started.
                   type: string
                   format: date-time
+                commit:
+                  description: ID of the commit that the Run fetched, if `spec.source` names a branch or a tag of a Git repository. Later attempts fetch the same commit.
+                  type: string
+                  maxLength: 64
                 installedTime:
                   description: Time at which the current attempt finished waiting for `spec.install`. If set, `spec.timeout` counts from this time.
                   type: string

@@ -484,6 +484,13 @@ export const RunStatus = Type.Object(
       AtomicList(RunAttempt, { description: "History of finished attempts, with the most recent last.", maxItems: 10 }),
     ),
     startTime: Type.Optional(Time("Time at which the current attempt started.")),
+    commit: Type.Optional(
+      Type.String({
+        description:
+          "ID of the commit that the Run fetched, if `spec.source` names a branch or a tag of a Git repository. Later attempts fetch the same commit.",
+        maxLength: 64,
+      }),
+    ),
     installedTime: Type.Optional(
       Time(
         "Time at which the current attempt finished waiting for `spec.install`. If set, `spec.timeout` counts from this time.",

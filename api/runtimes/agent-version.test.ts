@@ -25,6 +25,8 @@ test.each<[Partial<RunSpec>, number]>([
   [{ mode: { session: { snapshot: "a" } } }, 4],
   [{ mode: { session: {} }, workspace: { name: "a" } }, 9],
   [{ mode: { session: { workingDir: "app" } } }, 9],
+  [{ source: { repoURL: "https://example.com/a.git" }, mode: { function: { handler: "a.b" } } }, 9],
+  [{ source: { repoURL: "https://example.com/a.git" } }, 1],
   [{ source: { archive: "AA==" } }, 3],
 ])("%j requires version %i", (spec, version) => {
   expect(requiredAgentVersion({ spec: { runtime: "bash", ...spec } })).toBe(version);

@@ -6,6 +6,7 @@
 import { initialInputOf } from "../artifacts/initial-input.ts";
 import type { Run } from "../kinds/run.ts";
 import { annotations } from "../labels.ts";
+import { isMovable } from "../sources/git.ts";
 import { parseArchive } from "../workspaces/archive.ts";
 import { podContainers } from "./pod-layout.ts";
 
@@ -60,6 +61,8 @@ export const agentVersions = {
   comparisons: 9,
   /** Adds `workspace`, `install`, `shared` and `workingDir` to sessions. */
   workspaceSessions: 9,
+  /** Reports `status.commit`, which keeps the replicas of a Function and the chunks of a Batch on one commit. */
+  reportedCommits: 9,
   current: 9,
 } as const;
 
@@ -106,6 +109,7 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
   if (isAnySet(session && spec.workspace, session?.workingDir)) return agentVersions.workspaceSessions;
   if (isAnySet(install?.file, install?.groups, install?.extras, install?.language === "node"))
     return agentVersions.installations;
+  if (isAnySet(handler, task?.chunk) && isMovable(source)) return agentVersions.reportedCommits;
   if (task?.compareInputs) return agentVersions.comparisons;
   if (initialInputOf(spec) !== undefined) return agentVersions.initialFiles;
   if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;

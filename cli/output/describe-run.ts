@@ -33,6 +33,7 @@ export function describeRun(run: Run, now: number, lifetime: ArtifactLifetime = 
       ["Started", status?.startTime],
       ["Ended", status?.completionTime],
       ["Duration", status?.duration],
+      ["Commit", status?.commit],
       ["CPU time", status?.usage && formatDuration(status.usage.cpuMilliseconds)],
       ["Peak memory", status?.usage && size(status.usage.peakMemoryBytes)],
       ["Exit code", status?.exitCode],

@@ -31,6 +31,8 @@ export type RunEvent =
   | { type: "HAND_BACK"; message: string; now: number }
   /** Agent: the attempt begins. */
   | { type: "CLAIM"; now: number }
+  /** Agent: the branch or tag of the Git source stands for this commit. */
+  | { type: "FETCHED"; commit: string }
   /** Agent: the Pod does not have the dependencies of `spec.install` yet. */
   | { type: "INSTALL"; now: number }
   /** Agent: the Pod has them now. */
@@ -124,6 +126,8 @@ const base = setup({
       status.reason !== "ResumeFailed" || status.observedGeneration !== generation,
     /** The Run is a session that was paused, and has not been Ready since. */
     isResuming: ({ context }) => context.status.snapshot !== undefined,
+    /** No attempt has reported a commit yet. */
+    hasNoCommit: ({ context }) => context.status.commit === undefined,
     /** The status reports an installation. */
     isInstalling: ({ context }) => isInstalling(context.status),
     /** The status does not report an installation. */
@@ -254,6 +258,12 @@ const statechart = base.createStateConfig({
           actions: write(updates.succeed),
           description: "The program exited with code 0, and its outputs and artifacts are stored.",
           meta: { writer: "agent", reason: "Completed" },
+        },
+        FETCHED: {
+          guard: "hasNoCommit",
+          actions: write(updates.recordCommit),
+          description: "The Run has fetched a branch or a tag. The commit is stored before any of its code runs.",
+          meta: { writer: "agent" },
         },
         INSTALL: {
           guard: "isNotInstalling",

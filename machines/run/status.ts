@@ -69,6 +69,10 @@ export function claim(fields: RunFields, { now }: { now: number }): RunFields {
   return { ...fields, attempt: (fields.attempt ?? 0) + 1, startTime: timestamp(now) };
 }
 
+export function recordCommit(fields: RunFields, { commit }: { commit: string }): RunFields {
+  return { ...fields, commit };
+}
+
 export function beginInstall(fields: RunFields): RunFields {
   return { ...fields, reason: "InstallingDependencies", message: "installing the Python dependencies on the Pod" };
 }

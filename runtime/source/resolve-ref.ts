@@ -2,10 +2,11 @@
  * Selects the ref that a name stands for. `git fetch NAME` silently prefers a tag to a branch, so anyone who can push a
  * tag could replace a protected branch.
  */
+import { isCommitId } from "#api/sources/git.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 
 /** Returns whether Git can fetch the name without choosing between refs. */
-export const isUnambiguous = (name: string): boolean => name === "HEAD" || /^([0-9a-f]{40}|[0-9a-f]{64})$/i.test(name);
+export const isUnambiguous = (name: string): boolean => name === "HEAD" || isCommitId(name);
 
 /** Returns the full names that gitrevisions(7) allows for a name. */
 export const candidatesOf = (name: string): string[] =>

@@ -22,7 +22,7 @@ import { ExecutorCalls } from "../executor-calls.ts";
 import { AttemptIdentity } from "../identity/attempt-identity.ts";
 import type { Service } from "../services/service.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
-import { reportOutcome, writeClaim } from "./attempt-status.ts";
+import { reportCommit, reportOutcome, writeClaim } from "./attempt-status.ts";
 import { collect, salvage } from "./collect.ts";
 import { killAttempt } from "./execute.ts";
 import { type PreparedAttempt, prepare } from "./prepare.ts";
@@ -242,7 +242,8 @@ export class AttemptRunner {
         this.#runEffect(async (signal) => {
           this.#prepared = await prepare(this.#context, this.run, this.#attempt.layout, signal);
           this.#attempt.log.keepSecret(this.#prepared.variables?.secrets ?? []);
-          const { event } = this.#prepared;
+          const { event, commit } = this.#prepared;
+          if (commit && !(await reportCommit(this.#context, this.#attempt, commit))) return { type: "FENCED" };
           if (event.type !== "PREPARED" || this.#identity === undefined) return event;
           return (await this.#identity.start(signal)) ?? event;
         });

@@ -1,5 +1,6 @@
 /** The status writes of an attempt: the claim, and the result. */
 import type { Run } from "#api/kinds/run.ts";
+import { isMovable } from "#api/sources/git.ts";
 import { asError } from "#kube/outcome.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt/outcome.ts";
@@ -35,6 +36,21 @@ export function writeClaim(context: AttemptContext, attempt: Attempt, epoch: num
     // Only the agent of the assigned Pod can claim a Run, so this agent claimed a Run that is Running in this epoch.
     (live) => live.status?.phase === "Running" && live.status.assignmentEpoch === epoch,
   );
+}
+
+/**
+ * Records the commit of a branch or a tag, so that later attempts and the Run's owner can fetch the same commit.
+ * @returns false if the Run is no longer assigned to this Pod
+ */
+export async function reportCommit(context: AttemptContext, attempt: Attempt, commit: string): Promise<boolean> {
+  const { spec, status } = attempt.run;
+  // A Run with `storeSource` has the commit as an output.
+  if (!isMovable(spec.source) || spec.mode?.task?.storeSource || status?.commit !== undefined) return true;
+  const isDone = (live: Run) =>
+    live.status?.commit === commit && live.status.assignmentEpoch === status?.assignmentEpoch;
+  const written = await writeStatus(context, attempt, () => ({ type: "FETCHED", commit }), isDone);
+  if (written.kind === "written") attempt.noteWrite(written.run);
+  return written.kind === "written";
 }
 
 /**

@@ -3,6 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { modeOf } from "#api/runs/spec.ts";
 import { isTree } from "#api/sources/folder.ts";
+import { atCommit } from "#api/sources/git.ts";
 import type { RunFailureReason } from "#api/status/reasons.ts";
 import { reservedDirectory, withoutDotPrefix } from "#api/validation/paths.ts";
 import { pendingRestore, pendingSave } from "#api/workspaces/save.ts";
@@ -171,7 +172,7 @@ async function writeSource(
   signal: AbortSignal,
 ): Promise<Pick<PreparedAttempt, "script" | "commit">> {
   const { files, git } = deps;
-  const { source, mode } = run.spec;
+  const { source, mode } = atCommit(run.spec, run.status?.commit);
   // The saved files of a paused session already contain the source.
   if (run.status?.snapshot !== undefined) return {};
   if (source?.inline !== undefined) {

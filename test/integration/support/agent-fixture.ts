@@ -77,6 +77,7 @@ export class AgentFixture {
   serviceEndpoint: Promise<RunEndpoint> = Promise.resolve({ protocol: "HTTP", url: "unix:/services" });
   /** The state that the next agent inherits from the previous agent. Defaults to none. */
   collections: Collections | undefined;
+  git: AgentDeps["git"] = { fetch: () => Promise.reject(new Error("no git here")) };
   issuer: AgentDeps["issuer"];
   agent: Agent | undefined;
   #alive = { yes: false };
@@ -127,7 +128,7 @@ export class AgentFixture {
       trees: memoryTrees(guarded("files", this.files)),
       store: this.hasStore ? guarded("store", this.store) : undefined,
       savedWorkspaces: this.savesWorkspaces ? this.store.workspaces : undefined,
-      git: { fetch: () => Promise.reject(new Error("no git here")) },
+      git: this.git,
       references: guarded("references", this.references),
       issuer: this.issuer,
       sink: guarded("sink", this.sink),

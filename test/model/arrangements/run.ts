@@ -12,6 +12,7 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { AgentFixture } from "#test/integration/support/agent-fixture.ts";
 import { simulateInstall } from "#test/integration/support/simulated-install.ts";
+import { changingRepository } from "#test/simulation/git.ts";
 import { itemWorker } from "#test/simulation/item-worker.ts";
 import { chunk } from "../samples/run.ts";
 import { artifact } from "../samples/samples.ts";
@@ -42,6 +43,7 @@ class RunFixture implements Fixture {
     this.#spec = spec;
     this.agentFixture.hold = (point) => this.gates.pass(point);
     this.agentFixture.serviceEndpoint = this.#endpoint.promise;
+    this.agentFixture.git = changingRepository(this.agentFixture.files, () => 1);
   }
 
   async start(): Promise<void> {
@@ -260,6 +262,13 @@ function chunkEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   return statusOf(snapshot).chunk === undefined ? [{ type: "CHECKPOINT", chunk }] : [];
 }
 
+const fromBranch = { source: { repoURL: "https://example.com/a.git" }, mode: { task: { entrypoint: "app/code" } } };
+
+function fetchEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
+  if (snapshot.value !== "Running") return sessionEvents(snapshot);
+  return statusOf(snapshot).commit === undefined ? [{ type: "FETCHED", commit: "1".repeat(40) }] : [];
+}
+
 function installEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   if (snapshot.value !== "Running") return sessionEvents(snapshot);
   const { reason, installedTime } = statusOf(snapshot);
@@ -292,6 +301,7 @@ export const runArrangements = arranged<RunFixture, RunEvent>({
     scenario("the first Run of a workspace", { workspace: { name } }, () => [{ type: "NOMINATE", podUID: "uid" }]),
     scenario("a session", { timeout, mode: { session: {} } }, sessionEvents),
     scenario("a session that is paused", { mode: { session: {} } }, pauseEvents),
+    scenario("a Run from a Git branch", fromBranch, fetchEvents),
     scenario("a Run with dependencies", { install: { language: "python" } }, installEvents),
     scenario("a chunk of a Batch", { mode: chunkMode }, chunkEvents),
     scenario("a Run that asks for half a place", { resources: { requests: { runs: "500m" } } }, ({ value }) =>
@@ -359,6 +369,8 @@ export const runArrangements = arranged<RunFixture, RunEvent>({
       if (phase === "Scheduled") fixture.startAgent();
       if (phase === "Running") await fixture.runProgram({ durationMs: minute / 2 });
     },
+    FETCHED: (fixture) =>
+      fixture.until(async () => (await fixture.agentFixture.run(name)).status?.commit !== undefined),
     INSTALL: (fixture) => fixture.runProgram({ durationMs: 60 * minute }),
     INSTALLED: (fixture) =>
       fixture.until(async () => (await fixture.agentFixture.run(name)).status?.installedTime !== undefined),

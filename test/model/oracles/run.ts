@@ -80,6 +80,7 @@ export const runOracle: Oracle = {
     Running: {
       SUCCEED: true,
       INSTALL: (before) => before.reason !== "InstallingDependencies",
+      FETCHED: (before) => !has(before, "commit"),
       INSTALLED: (before) => before.reason === "InstallingDependencies",
       ...always("CHECKPOINT", "SERVE", "FAIL", "POD_LOST", "CANCEL"),
     },
@@ -105,6 +106,7 @@ export const runOracle: Oracle = {
     HAND_BACK: ["Pending"],
     CLAIM: ["Running"],
     SUCCEED: ["Succeeded"],
+    FETCHED: ["Running"],
     INSTALL: ["Running"],
     INSTALLED: ["Running"],
     CHECKPOINT: ["Running"],
@@ -155,6 +157,7 @@ export const runOracle: Oracle = {
       "a retry states when": !retried || has(after, "nextAttemptTime"),
       "a chunk's report is kept until the next report":
         JSON.stringify(after.chunk) === JSON.stringify(field(move.event, "chunk") ?? before.chunk),
+      "the first commit is kept": after.commit === (before.commit ?? field(move.event, "commit")),
       "the history is bounded": attempts.length <= 10,
       "a success has exit code 0": after.phase !== "Succeeded" || after.exitCode === 0,
       "only a running attempt installs": after.reason !== "InstallingDependencies" || after.phase === "Running",

@@ -37,6 +37,7 @@ export const runSamples: Samples<RunEvent> = {
       now: at(62),
     },
   ],
+  FETCHED: [{ type: "FETCHED", commit: "1".repeat(40) }],
   INSTALL: [{ type: "INSTALL", now: at(60) }],
   INSTALLED: [{ type: "INSTALLED", now: at(61) }],
   CHECKPOINT: [{ type: "CHECKPOINT", chunk }],
@@ -113,6 +114,7 @@ export const runWalk: Walk = {
     const history = Math.min(attempts?.length ?? 0, 10);
     // A session can be resumed any number of times, and its past does not affect what happens to it.
     if (context.status.snapshot !== undefined) return [value, reason, context.status.observedGeneration];
+    if (context.status.commit !== undefined && value === "Running") return [value, "fetched"];
     const counted = Math.min(attempt ?? 0, 3);
     return [value, counted, history, reason, message, nextAttemptTime, (assignmentEpoch ?? 0) > 0, at?.caBundle];
   },

@@ -172,6 +172,7 @@ const agentEvents = [
   "HAND_BACK",
   "SUCCEED",
   "FAIL",
+  "FETCHED",
   "CHECKPOINT",
   "SERVE",
   "FINALIZE",
