@@ -101,6 +101,14 @@ const usageErrors: Record<string, { argv: string[]; want: string }> = {
     argv: ["run", "--env", "A=1", "--env", "A=2", "--", "x"],
     want: "krt: option '--env <name=value>' argument 'A=2' is invalid. A is set more than once.\n     See krt run --help.\n",
   },
+  "a variable that two flags set": {
+    argv: ["run", "--env", "A=1", "--env-from-secret", "A=db:password", "--", "x"],
+    want: "krt: the variable A is set more than once\n     Set it with only one of --env, --env-from-secret and --env-from-configmap.\n",
+  },
+  "a Secret without a key": {
+    argv: ["run", "--env-from-secret", "A=db", "--", "x"],
+    want: "krt: option '--env-from-secret <name=secret:key>' argument 'A=db' is invalid. Use the format NAME=SECRET:KEY, with the name of the Secret and one of its keys.\n     See krt run --help.\n",
+  },
   "a workflow command that has another name": {
     argv: ["workflow", "cancel", "ci-x7k2p"],
     want: 'krt: unknown command "workflow cancel"\n     Use `krt workflow stop NAME`, or `krt workflow terminate NAME` to skip cleanup jobs.\n',

@@ -21,24 +21,15 @@ import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { codeReader } from "../functions/deploy.ts";
-import {
-  type AddCommand,
-  duration,
-  type LabelFlags,
-  labelOption,
-  pairs,
-  wholeNumber,
-  withExamples,
-} from "./command.ts";
-import { type LimitFlags, limitOption } from "./limit-option.ts";
+import { type AddCommand, duration, type LabelFlags, labelOption, wholeNumber, withExamples } from "./command.ts";
+import { type ProgramFlags, programSettings, withProgramOptions } from "./program-options.ts";
 
-interface Flags extends ClusterFlags, FileFlags, ItemFlags, LabelFlags, LimitFlags, PlaceholderFlags {
+interface Flags extends ClusterFlags, FileFlags, ItemFlags, LabelFlags, ProgramFlags, PlaceholderFlags {
   readonly runtime?: string;
   readonly handler?: string;
   readonly count?: number;
   readonly parallelism?: number;
   readonly jobs?: number;
-  readonly env?: Readonly<Record<string, string>>;
   readonly timeout?: number;
   readonly retries?: number;
   readonly maxFailed?: number;
@@ -101,8 +92,6 @@ export const addMap: AddCommand = (parent, env, end) => {
     .addOption(
       new Option("-j, --jobs <number>").argParser(wholeNumber(1, maxParallelism)).conflicts("parallelism").hideHelp(),
     )
-    .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
-    .addOption(limitOption())
     .option("--timeout <duration>", "time limit for each attempt of an item, e.g. 90s", duration)
     .option("--retries <number>", "number of times to retry a failed item (default: 0)", wholeNumber(0, 100))
     .option("--max-failed <number>", "stop when more than this many items have failed", wholeNumber(0, maxItems))
@@ -118,6 +107,7 @@ export const addMap: AddCommand = (parent, env, end) => {
       for (const warning of placeholderWarnings(args, flags)) env.err.write(`Warning: ${warning}\n`);
       end(await inCluster(flags, env, (cluster) => withFileErrors(map(translated, flags, cluster))));
     });
+  withProgramOptions(command, "the program");
   withExamples(withClusterOptions(command), env, "map", [
     ["Run a command for each line of a file", "map -- curl -sI {} < urls.txt"],
     ["Compress local files, and save the results", "map --input-files logs --output-dir packed -- gzip"],
@@ -201,15 +191,14 @@ async function map(args: readonly string[], flags: Flags, cluster: ClusterContex
 }
 
 async function programOf(args: readonly string[], flags: Flags, cluster: ClusterContext): Promise<BatchSpec> {
-  const { runtime, file, handler, env, parallelism = flags.jobs, timeout, retries, maxFailed } = flags;
+  const { runtime, file, handler, parallelism = flags.jobs, timeout, retries, maxFailed } = flags;
   const readScript = async (path: string) =>
     (await import("../manifests/read-text.ts")).readScript(path, cluster.env.files);
   const work = {
     runtime,
     args,
-    env,
+    ...programSettings(flags),
     ...(handler === undefined ? { script: file && (await readScript(file)) } : { code: file, handler }),
-    ...(flags.limit && { resources: { limits: flags.limit } }),
     ...(parallelism !== undefined && { parallelism }),
     ...(timeout !== undefined && { itemTimeout: formatDuration(timeout) }),
     ...(retries !== undefined && { backoffLimitPerIndex: retries }),

@@ -2,6 +2,7 @@ import { Option } from "commander";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { createRun } from "#sdk/runs/runs.ts";
+import { envOf, resourcesOf } from "#sdk/runs/settings.ts";
 import { formatDuration } from "#util/duration.ts";
 import { warnAboutLanguage } from "../advice/script-language.ts";
 import { inCluster } from "../cluster/context.ts";
@@ -10,20 +11,11 @@ import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { runtimeOfWorkspace } from "../cluster/run-workspace.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import {
-  type AddCommand,
-  duration,
-  type LabelFlags,
-  labelOption,
-  pairs,
-  wholeNumber,
-  withExamples,
-} from "./command.ts";
-import { type LimitFlags, limitOption } from "./limit-option.ts";
+import { type AddCommand, duration, type LabelFlags, labelOption, wholeNumber, withExamples } from "./command.ts";
+import { type ProgramFlags, programSettings, withProgramOptions } from "./program-options.ts";
 
-interface Flags extends ClusterFlags, LabelFlags, LimitFlags {
+interface Flags extends ClusterFlags, LabelFlags, ProgramFlags {
   readonly runtime: string;
-  readonly env?: Readonly<Record<string, string>>;
   readonly isolated?: true;
   readonly workspace?: string;
   readonly timeout?: number;
@@ -45,8 +37,6 @@ export const addRun: AddCommand = (parent, env, end) => {
     .argument("[COMMAND...]", "command and its arguments, after --; with --file, the arguments for the script")
     .option("-r, --runtime <name>", "Runtime to use", "bash")
     .option("--file <file>", "script file to run, or - to read the script from standard input")
-    .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
-    .addOption(limitOption())
     .option("--isolated", "run in a fresh Pod, and delete the Pod afterwards")
     .addOption(
       new Option("--workspace <name>", "run in this PersistentWorkspace, on its Runtime").conflicts("isolated"),
@@ -76,6 +66,7 @@ export const addRun: AddCommand = (parent, env, end) => {
         }),
       );
     });
+  withProgramOptions(command, "the program");
   withExamples(withClusterOptions(command), env, "run", [
     ["Run a command", "run -- echo hello"],
     [
@@ -99,7 +90,8 @@ export function runOf(args: readonly string[], script: string | undefined, flags
   }
   if (script?.trim() === "")
     throw new CliError(`${flags.file} is empty`, { advice: "Provide a script with at least one command." });
-  const { env, timeout, retries = 0, runtime, name } = flags;
+  const { timeout, retries = 0, runtime, name } = flags;
+  const { env, ...amounts } = programSettings(flags);
   const metadata = name === undefined ? { generateName: "run-" } : { name };
   return {
     metadata: { ...metadata, ...(flags.label && { labels: flags.label }) },
@@ -107,8 +99,8 @@ export function runOf(args: readonly string[], script: string | undefined, flags
       runtime,
       ...(script === undefined ? {} : { source: { inline: script } }),
       ...(args.length === 0 ? {} : { mode: { task: { args: [...args] } } }),
-      ...(env === undefined ? {} : { env: Object.entries(env).map(([key, value]) => ({ name: key, value })) }),
-      ...(flags.limit && { resources: { limits: flags.limit } }),
+      ...(env === undefined ? {} : { env: envOf(env) }),
+      ...resourcesOf(amounts),
       ...(flags.isolated && { isolation: "Pod" }),
       ...(flags.workspace === undefined ? {} : { workspace: { name: flags.workspace } }),
       ...(timeout === undefined ? {} : { timeout: formatDuration(timeout) }),

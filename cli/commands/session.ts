@@ -30,16 +30,15 @@ import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTim
 import { addPortCommands } from "../sessions/port-commands.ts";
 import { addSnapshotCommands } from "../sessions/snapshots.ts";
 import { type AddCommand, duration, labelOption, pairs, wholeNumber, withExamples } from "./command.ts";
-import { type LimitFlags, limitOption } from "./limit-option.ts";
+import { type ProgramFlags, programSettings, withProgramOptions } from "./program-options.ts";
 import { addSessionCode } from "./session-code.ts";
 import { addSessionInspection } from "./session-inspect.ts";
 import { addSessionTimeout } from "./session-timeout.ts";
 
-interface StartFlags extends ClusterFlags, LimitFlags, OpenTimeoutFlags {
+interface StartFlags extends ClusterFlags, ProgramFlags, OpenTimeoutFlags {
   readonly runtime: string;
   readonly name?: string;
   readonly label?: Readonly<Record<string, string>>;
-  readonly env?: Readonly<Record<string, string>>;
   readonly isolated?: true;
   readonly snapshot?: string;
   readonly pauseOnDrain?: true;
@@ -73,8 +72,6 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("-r, --runtime <name>", "Runtime to use", "bash")
     .option("--name <name>", "name of the session (default: a generated name)")
     .addOption(labelOption("session"))
-    .option("--env <name=value>", "set an environment variable for all commands in the session (repeatable)", pairs)
-    .addOption(limitOption())
     .option("--isolated", "use a fresh Pod, and delete it when the session ends")
     .option("--snapshot <name>", "start with the files of this snapshot")
     .option("--pause-on-drain", "pause the session when its Pod drains, instead of losing its files")
@@ -89,6 +86,7 @@ export const addSession: AddCommand = (parent, env, end) => {
       });
       end(exitCodes.succeeded);
     });
+  withProgramOptions(start, "all commands in the session");
   withExamples(withClusterOptions(withOpenTimeout(start)), env, "session start", [
     ["Open a session on the default Runtime, bash", "session start"],
     ["Open a named session that closes after 30 idle minutes", "session start -r python --name lab --idle-timeout 30m"],
@@ -283,14 +281,13 @@ export const addSession: AddCommand = (parent, env, end) => {
 };
 
 function optionsOf(flags: StartFlags, environment: Environment): OpenSessionOptions {
-  const { runtime, name, env, parallel, idleTimeout, timeout, isolated, openTimeout } = flags;
+  const { runtime, name, parallel, idleTimeout, timeout, isolated, openTimeout } = flags;
   const idleTimeoutSeconds = idleTimeout === undefined ? undefined : Math.max(1, Math.round(idleTimeout / 1000));
   return {
     runtime,
     name,
     labels: flags.label,
-    env,
-    spec: flags.limit && { resources: { limits: flags.limit } },
+    ...programSettings(flags),
     snapshot: flags.snapshot,
     pauseOnDrain: flags.pauseOnDrain,
     parallelism: parallel,

@@ -2,6 +2,9 @@ import { basename, resolve } from "node:path";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { type CodeReader, FunctionCodeError, isRepository, specOfCode } from "#sdk/functions/code.ts";
 import { deployFunction } from "#sdk/functions/deploy.ts";
+import { withKeptSettings } from "#sdk/functions/kept-settings.ts";
+import { latestSpec } from "#sdk/functions/manage.ts";
+import { settingsMissingFrom } from "#sdk/functions/removals.ts";
 import { hasScaling, type Scaling } from "#sdk/functions/scaling.ts";
 import { findGateway } from "#sdk/gateway/address.ts";
 import { sourceOf } from "#sdk/source/source.ts";
@@ -11,25 +14,25 @@ import { formatDuration } from "#util/duration.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import {
   type AddCommand,
+  collectValues,
   duration,
   type LabelFlags,
   labelOption,
-  pairs,
   wholeNumber,
   withExamples,
 } from "../commands/command.ts";
-import { type LimitFlags, limitOption } from "../commands/limit-option.ts";
+import { type ProgramFlags, programSettings, withProgramOptions } from "../commands/program-options.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { followRollout, type RolloutFlags, replicaCount, withRolloutOptions, withScalingOptions } from "./rollout.ts";
 
-interface Flags extends RolloutFlags, LabelFlags, LimitFlags, Scaling {
+interface Flags extends RolloutFlags, LabelFlags, ProgramFlags, Scaling {
   readonly handler: string;
   readonly name?: string;
   readonly runtime?: string;
   readonly ref?: string;
   readonly gitSecret?: string;
-  readonly env?: Readonly<Record<string, string>>;
+  readonly removeEnv?: readonly string[];
   readonly parallelism?: number;
   readonly callTimeout?: number;
   readonly idleTimeout?: number;
@@ -43,8 +46,9 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     .description(
       "Loads a function from a file (.py, .mjs, .js, .ts or .sh), a folder or a Git repository into warm Pods, and waits until it " +
         "receives all calls. The previous revision serves until then, and keeps serving if the new code fails to load. The " +
-        "function keeps its number of replicas unless you set it. A new function has one replica. Repeat all other flags, " +
-        "such as --env, in every deployment.",
+        "function keeps its number of replicas unless you set it. A new function has one replica. It also keeps its requests, " +
+        "the variables that read a Secret or a ConfigMap, and the fields that have no flag. Repeat all other flags, such as " +
+        "--env, in every deployment.",
     )
     .argument("<FILE|DIR|URL>", "file, folder or Git repository that contains the handler")
     .option(
@@ -57,8 +61,6 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     .option("-r, --runtime <name>", "Runtime to use (default: python, node or bash, depending on the file extension)")
     .option("--ref <ref>", "branch, tag or commit of the Git repository (default: its default branch)")
     .option("--git-secret <name>", "Secret with the credentials for the Git repository")
-    .option("--env <name=value>", "set an environment variable for the function (repeatable)", pairs)
-    .addOption(limitOption())
     .option(
       "--parallelism <number>",
       "maximum number of concurrent calls for each replica, each in a separate process (default: 4); a web application uses one process (default: 32)",
@@ -79,12 +81,15 @@ export const addDeploy: AddCommand = (parent, env, end) => {
       await inCluster(flags, env, (cluster) => deploy(from, flags, cluster));
       end(exitCodes.succeeded);
     });
+  withProgramOptions(command, "the function");
+  command.option("--remove-env <name>", "remove a variable that earlier deployments had (repeatable)", collectValues);
   withExamples(withRolloutOptions(withScalingOptions(command)), env, "function deploy", [
     ["Deploy the function handle() from greet.py", "function deploy greet.py"],
     [
       "Deploy another handler and set an environment variable",
       "function deploy greet.py --handler hello --env NAME=Ada",
     ],
+    ["Pass the key password of the Secret db", "function deploy orders.py --env-from-secret PASSWORD=db:password"],
     ["Deploy the FastAPI, Flask, Django or Express application in a folder", "function deploy ./shop"],
     ["Deploy a folder with its dependencies on two replicas", "function deploy ./thumbnails --replicas 2"],
     [
@@ -96,8 +101,11 @@ export const addDeploy: AddCommand = (parent, env, end) => {
 
 async function deploy(from: string, flags: Flags, cluster: ClusterContext): Promise<void> {
   const { env } = cluster;
-  const spec = await specOf(from, flags, cluster);
-  const name = flags.name ?? defaultName(from, spec);
+  const requested = await specOf(from, flags, cluster);
+  const name = flags.name ?? defaultName(from, requested);
+  const spec = withKeptSettings(requested, await latestSpec(name, cluster), flags.removeEnv ?? []);
+  const kept = settingsMissingFrom(requested, spec);
+  if (kept.length > 0) env.err.write(`Keeping earlier settings: ${kept.join(", ")}.\n`);
   const deployed = await followRollout(name, flags, cluster, (options) =>
     deployFunction(
       name,
@@ -126,9 +134,19 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
 }
 
 async function specOf(from: string, flags: Flags, cluster: ClusterContext): Promise<RunSpec> {
-  const { handler, runtime, ref, gitSecret, env, parallelism, idleTimeout } = flags;
+  const { handler, runtime, ref, gitSecret, removeEnv, parallelism, idleTimeout } = flags;
   const callTimeout = flags.callTimeout === undefined ? undefined : formatDuration(flags.callTimeout);
-  const code = { from, handler, runtime, ref, gitSecret, env, parallelism, callTimeout, limits: flags.limit };
+  const code = {
+    from,
+    handler,
+    runtime,
+    ref,
+    gitSecret,
+    removeEnv,
+    parallelism,
+    callTimeout,
+    ...programSettings(flags),
+  };
   const spec = await specOfCode(code, codeReader(cluster)).catch((error: unknown) => {
     if (!(error instanceof FunctionCodeError)) throw error;
     throw new CliError(error.problem, {

@@ -83,6 +83,7 @@ export { FunctionAnswerError } from "#sdk/functions/values.ts";
 export { NoGatewayError } from "#sdk/gateway/address.ts";
 export { connectGateway, type GatewayClient, type GatewayOptions } from "#sdk/gateway/connect.ts";
 export type { ListOptions } from "#sdk/options.ts";
+export type { ResourceOptions, Variables } from "#sdk/runs/settings.ts";
 export type { JoinSessionOptions, SessionClient } from "#sdk/sessions/client.ts";
 export type {
   CodeContext,

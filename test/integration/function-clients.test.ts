@@ -9,7 +9,7 @@ import { functions, runs, runtimes } from "#api/resources.ts";
 import type { Environment } from "#cli/environment.ts";
 import { systemConnect } from "#cli/system/connect.ts";
 import { Capture } from "#cli/testing/capture.ts";
-import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
+import { configMaps, persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { preferApiServer, preferGateway } from "#sdk/functions/call-routes.ts";
@@ -27,7 +27,8 @@ let gateway: GatewayClient;
 beforeAll(async () => {
   server = await TestCluster.start();
   await server.create(persistentVolumeClaims, claim);
-  await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 32 } } }, "python"));
+  await server.create(secrets, { metadata: { name: "db", namespace }, stringData: { password: "correct-horse" } });
+  await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 32 } }, secrets: ["db"] }, "python"));
   cluster = await connect({ kubeconfig: server.cluster.kubeconfig });
   const { data } = await server.client.of(configMaps).get(gatewayAddress);
   gateway = connectGateway({ url: data?.url ?? "", ca: data?.["ca.crt"], token: await server.token() });
@@ -46,6 +47,10 @@ const specOf = (inline: string): RunSpec => ({
   mode: { function: { handler: "v.handle" } },
 });
 const returning = (value: number) => `def handle(event): print("version ${value}"); return ${value}`;
+const readsPassword = 'import os\ndef handle(event): return len(os.environ.get("PASSWORD", ""))';
+const valueFrom = { secretKeyRef: { name: "db", key: "password" } };
+const templateOf = async (name: string) =>
+  (await server.client.of(functions).get({ name, namespace })).spec.template.spec;
 const typo = "def handle(event) return 3";
 
 async function save(path: string, content: string | Uint8Array): Promise<string> {
@@ -112,6 +117,23 @@ describe.each([
     await expect(deploy(specOf(typo))).rejects.toThrow("SyntaxError");
     for (const version of [2, 3]) await deploy(specOf(returning(version)));
     expect(warnings).toEqual(Array(2).fill(expect.stringContaining("settings: variable STAGE, callTimeout. ")));
+    await client.deleteFunction(name);
+  });
+
+  test("a deployment of code keeps a Secret and the requests, until it removes them", async () => {
+    const client = clientOf();
+    const name = `${prefix}-secret`;
+    const from = await save(`${name}.py`, readsPassword);
+    await client.deployFunction(name, { from, env: { PASSWORD: { valueFrom } }, requests: { runs: 2 } });
+    await client.deployFunction(name, { from, limits: { disk: "1Gi" } });
+    expect(await client.callFunction(name)).toBe(13);
+    expect((await templateOf(name)).resources).toEqual({ requests: { runs: 2 }, limits: { disk: "1Gi" } });
+
+    const warnings: string[] = [];
+    const onWarning = (text: string) => warnings.push(text);
+    await client.deployFunction(name, { from, removeEnv: ["PASSWORD"], requests: {} }, { onWarning });
+    expect(await client.callFunction(name)).toBe(0);
+    expect(warnings).toEqual([expect.stringContaining("settings: variable PASSWORD, runs request, disk limit. ")]);
     await client.deleteFunction(name);
   });
 
@@ -370,4 +392,19 @@ describe("programs from before the Function kind", () => {
     expect((await run(`function deploy ${await save(`${name}.py`, returning(3))} --replicas 2`)).code).toBe(5);
     expect((await run(`function delete ${name}`)).code).toBe(0);
   });
+});
+
+test("krt function deploy keeps what kubectl has patched in, and --remove-env removes a variable", async () => {
+  const deploy = `function deploy ${await save("patched.py", readsPassword)}`;
+  await krt(deploy);
+  const spec = { env: [{ name: "PASSWORD", valueFrom }], priority: 5 };
+  await server.client.of(functions).patch({ name: "patched", namespace }, { spec: { template: { spec } } });
+  expect((await krt(`${deploy} --parallelism 2`)).err).toContain(
+    "Keeping earlier settings: variable PASSWORD, priority.",
+  );
+  expect(await cluster.callFunction("patched")).toBe(13);
+
+  await krt(`${deploy} --remove-env PASSWORD --env-from-secret OTHER=db:password`);
+  expect(await templateOf("patched")).toMatchObject({ env: [{ name: "OTHER", valueFrom }], priority: 5 });
+  await cluster.deleteFunction("patched");
 });

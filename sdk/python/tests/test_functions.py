@@ -8,7 +8,9 @@ from pathlib import Path
 import pytest
 from kruntimes import Cluster, FunctionNotReadyError, StatusError, connect_async
 from kruntimes.endpoints import find
+from kruntimes.kept_settings import with_kept_settings
 from kruntimes.requests import json_request
+from kruntimes.settings import env_of
 
 
 @pytest.fixture(params=["kubeconfig", "gateway"])
@@ -51,6 +53,23 @@ def test_a_deployment_warns_about_the_settings_that_it_removes(cluster: Cluster,
     with pytest.warns(UserWarning, match=r"settings: variable STAGE\. "):
         cluster.deploy_function("staged", handler(tmp_path, ": return 2"), parallelism=3)
     cluster.delete_function("staged")
+
+
+def test_a_deployment_keeps_the_requests(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.deploy_function("kept", handler(tmp_path, ": return 1"), requests={"runs": 1})
+    cluster.deploy_function("kept", handler(tmp_path, ": return 2"))
+    with pytest.warns(UserWarning, match=r"settings: runs request\. "):
+        cluster.deploy_function("kept", handler(tmp_path, ": return 2"), requests={})
+    cluster.delete_function("kept")
+
+
+def test_only_references_and_fields_without_an_argument_are_kept() -> None:
+    reference = {"valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}}
+    env = env_of({"KEPT": reference, "REMOVED": reference, "REPLACED": reference, "PLAIN": "1"})
+    before = {"env": env, "priority": 5, "timeout": "1h", "mode": {"function": {"handler": "a.old", "parallelism": 2}}}
+    spec = {"env": env_of({"REPLACED": "2"}), "mode": {"function": {"handler": "a.new"}}}
+    expected = {**spec, "env": [{"name": "REPLACED", "value": "2"}, {"name": "KEPT", **reference}], "priority": 5}
+    assert with_kept_settings(spec, before, ["REMOVED"]) == expected
 
 
 def test_a_folder_replaces_a_function_run(cluster: Cluster, tmp_path: Path) -> None:

@@ -1,12 +1,15 @@
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import { specDuration } from "#sdk/durations.ts";
 import { type CodeReader, specOfCode } from "#sdk/functions/code.ts";
+import { envOf, type ResourceOptions, resourcesOf, type Variables } from "#sdk/runs/settings.ts";
 
 /**
  * What a Batch runs for each item: a command, a script or a handler. Besides these fields, you can set any field of the
  * spec of a Batch, such as `parallelism`, `backoffLimitPerIndex` and `maxFailedIndexes`.
  */
-export interface BatchWork extends Omit<BatchSpec, "runtime" | "args" | "env" | "items" | "completions"> {
+export interface BatchWork
+  extends Omit<BatchSpec, "runtime" | "args" | "env" | "items" | "completions">,
+    ResourceOptions {
   /** The Runtime. Default: `bash`, or with `code`, the Runtime for the language of the handler. */
   readonly runtime?: string | undefined;
   /**
@@ -20,14 +23,14 @@ export interface BatchWork extends Omit<BatchSpec, "runtime" | "args" | "env" | 
    */
   readonly code?: string | undefined;
   /** Environment variables, as a map or in the form of a Batch's spec. */
-  readonly env?: Readonly<Record<string, string>> | BatchSpec["env"];
+  readonly env?: Variables | BatchSpec["env"];
   /** The time limit for each attempt of an item. */
   readonly itemTimeoutSeconds?: number | undefined;
 }
 
 /** Returns the spec without its items. @throws TypeError if a field is set in two ways; FunctionCodeError */
 export async function specOfWork(work: BatchWork, reader: CodeReader): Promise<BatchSpec> {
-  const { runtime, args, script, code: from, env, itemTimeoutSeconds, ...spec } = work;
+  const { runtime, args, script, code: from, env, requests, limits, itemTimeoutSeconds, ...spec } = work;
   if ([script, from, spec.source].filter((source) => source !== undefined).length > 1) {
     throw new TypeError("set only one of script, code and source");
   }
@@ -40,7 +43,8 @@ export async function specOfWork(work: BatchWork, reader: CodeReader): Promise<B
     ...(code?.source && code.mode?.function && { source: code.source, handler: code.mode.function.handler }),
     ...(script !== undefined && { source: { inline: script } }),
     ...(args?.length && { args: [...args] }),
-    ...(env && { env: Array.isArray(env) ? env : Object.entries(env).map(([name, value]) => ({ name, value })) }),
+    ...(env && { env: envOf(env) }),
+    ...resourcesOf({ requests, limits }, spec.resources),
     ...(itemTimeout !== undefined && { itemTimeout }),
   };
 }

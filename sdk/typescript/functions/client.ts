@@ -13,11 +13,19 @@ import { rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import type { Route } from "../client-deps.ts";
 import { throwCallError } from "./call-error.ts";
-import { type FunctionCode, specOfCode } from "./code.ts";
+import { type CodeReader, type FunctionCode, specOfCode } from "./code.ts";
 import { type DeployOptions, deployFunction } from "./deploy.ts";
 import type { CallOptions, CallRoute } from "./functions.ts";
 import { type FunctionInfo, functionInfoOf } from "./info.ts";
-import { awaitRollout, deleteFunction, type RolloutOptions, rollbackFunction, scaleFunction } from "./manage.ts";
+import { withKeptSettings } from "./kept-settings.ts";
+import {
+  awaitRollout,
+  deleteFunction,
+  latestSpec,
+  type RolloutOptions,
+  rollbackFunction,
+  scaleFunction,
+} from "./manage.ts";
 import { runOrFunctionHandle } from "./run-handle.ts";
 import type { Scaling } from "./scaling.ts";
 import { callWithValue, streamValues } from "./values.ts";
@@ -33,6 +41,9 @@ export interface FunctionClient {
   /**
    * Deploys a file, a folder, a Git repository or the spec of a Run, and waits until the new code receives all calls.
    * The previous revision serves until then, and keeps serving if the new code cannot be loaded.
+   *
+   * A spec replaces all settings. A deployment of code keeps the `requests`, the variables that read a Secret or a
+   * ConfigMap, and the fields that {@link FunctionCode} cannot set.
    *
    * @param options the options, or only the signal
    * @returns the Function, or undefined if the code was deployed as a single Run
@@ -87,6 +98,8 @@ export interface FunctionClient {
 export interface FunctionBackend extends Pick<FunctionClient, "deleteFunction"> {
   getFunction(name: string): Promise<FunctionResource>;
   listFunctions(): Promise<FunctionResource[]>;
+  /** Returns undefined if there is no such function. */
+  latestSpec(name: string): Promise<RunSpec | undefined>;
   deploy(name: string, spec: RunSpec, options: DeployOptions): Promise<FunctionResource | undefined>;
   scale(name: string, scaling: Scaling): Promise<FunctionResource>;
   rollback(name: string, revision: number | undefined): Promise<FunctionResource>;
@@ -113,12 +126,13 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
       const { signal } = options;
       signal?.throwIfAborted();
       millisecondsOf(options, "timeout");
+      const reader: CodeReader = {
+        read: async (path) => (await import("./code-files.ts")).readCode(path),
+        store: (folder, runtime) => sourceOf(folder, route.upload(runtime), { ...(signal && { signal }) }),
+      };
       const spec =
         "from" in code
-          ? await specOfCode(code, {
-              read: async (path) => (await import("./code-files.ts")).readCode(path),
-              store: (folder, runtime) => sourceOf(folder, route.upload(runtime), { ...(signal && { signal }) }),
-            })
+          ? withKeptSettings(await specOfCode(code, reader), await backend.latestSpec(name), code.removeEnv ?? [])
           : withRunDefaults(code);
       const deployed = await backend.deploy(name, spec, options);
       return deployed && functionInfoOf(deployed);
@@ -157,6 +171,7 @@ export function apiServerBackend(context: ClientContext): FunctionBackend {
       const deployed = await deployFunction(name, spec, options, context);
       return "function" in deployed ? deployed.function : undefined;
     },
+    latestSpec: (name) => latestSpec(name, context),
     scale: (name, scaling) => scaleFunction(name, scaling, context),
     rollback: (name, revision) => rollbackFunction(name, revision, context),
     awaitRollout: (applied, options) => awaitRollout(applied, context, options),

@@ -2,10 +2,11 @@
 import { basename, dirname, extname } from "node:path";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { specDuration } from "#sdk/durations.ts";
+import { envOf, type ResourceOptions, resourcesOf, type Variables } from "#sdk/runs/settings.ts";
 import type { PackedFolder } from "#sdk/source/pack-folder.ts";
 
 /** The code of a function, and its settings. */
-export interface FunctionCode {
+export interface FunctionCode extends ResourceOptions {
   /** The path of a file or a folder, or the URL of a Git repository. */
   readonly from: string;
   /**
@@ -22,16 +23,16 @@ export interface FunctionCode {
   readonly ref?: string | undefined;
   /** The name of a Secret with the credentials for a Git repository. */
   readonly gitSecret?: string | undefined;
-  /** Environment variables. */
-  readonly env?: Readonly<Record<string, string>> | undefined;
+  /** Environment variables. Later deployments keep the variables that read a Secret or a ConfigMap. */
+  readonly env?: Variables | undefined;
+  /** The names of variables that this deployment must not keep. */
+  readonly removeEnv?: readonly string[] | undefined;
   /** The maximum number of concurrent calls for each replica. Default: 4. */
   readonly parallelism?: number | undefined;
   /** The time limit for each call. Default: 30. */
   readonly callTimeoutSeconds?: number | undefined;
   /** The same limit as a duration, such as `2m`. */
   readonly callTimeout?: string | undefined;
-  /** The `memory`, `disk` and `processes` that each replica can use. Default: the Runtime's `defaultLimits`. */
-  readonly limits?: NonNullable<RunSpec["resources"]>["limits"] | undefined;
 }
 
 /** The code of a function cannot be deployed. The message explains what to change. */
@@ -75,8 +76,8 @@ export const isRepository = (from: string): boolean => /^([a-z][a-z0-9+]*:\/\/|[
 
 /** @throws FunctionCodeError */
 export async function specOfCode(code: FunctionCode, reader: CodeReader): Promise<RunSpec> {
-  const { from, handler = "handle", runtime, ref, gitSecret, env, parallelism, limits, ...rest } = code;
-  const { callTimeout: duration, callTimeoutSeconds, ...unknown } = rest;
+  const { from, handler = "handle", runtime, ref, gitSecret, env, parallelism, requests, limits, ...rest } = code;
+  const { callTimeout: duration, callTimeoutSeconds, removeEnv = [], ...unknown } = rest;
   const callTimeout = specDuration("callTimeout", callTimeoutSeconds, duration);
   const [unexpected] = Object.keys(unknown);
   if (unexpected !== undefined) {
@@ -85,6 +86,10 @@ export async function specOfCode(code: FunctionCode, reader: CodeReader): Promis
       "Pass the number of replicas in the options, and other fields in a RunSpec.",
     );
   }
+  if (!Array.isArray(removeEnv)) throw new TypeError("removeEnv must be an array of names");
+  const contradictory = removeEnv.find((name) => Object.hasOwn(env ?? {}, name));
+  if (contradictory !== undefined)
+    throw new FunctionCodeError(`the variable ${contradictory} is both set and removed`, "Do only one of the two.");
   const dot = Math.max(handler.lastIndexOf("."), handler.lastIndexOf(":"));
   const entry = await locate(code, dot < 0 ? undefined : handler.slice(0, dot), reader);
   return {
@@ -98,8 +103,8 @@ export async function specOfCode(code: FunctionCode, reader: CodeReader): Promis
         ...(callTimeout !== undefined && { callTimeout }),
       },
     },
-    ...(limits !== undefined && { resources: { limits } }),
-    ...(env !== undefined && { env: Object.entries(env).map(([name, value]) => ({ name, value })) }),
+    ...resourcesOf({ requests, limits }),
+    ...(env !== undefined && { env: envOf(env) }),
   };
 }
 

@@ -7,6 +7,7 @@ import { isForbidden, isNotFound, isOverQuota } from "#kube/transport.ts";
 import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { emitWarning } from "#sdk/warning.ts";
+import { runOnlyFields } from "./kept-settings.ts";
 import {
   type AppliedFunction,
   applyFunction,
@@ -99,8 +100,7 @@ async function rolloutBesideRun(
 function runOnlyFeature(name: string, spec: RunSpec): string | undefined {
   if (name.length > 63 || name.includes(".")) return "the name of a Function has at most 63 characters and no dots";
   if (spec.mode?.function?.idleTimeoutSeconds !== undefined) return "a Function does not end when it is idle";
-  const fields = ["workspace", "timeout", "termination", "retryPolicy", "ttlSecondsAfterFinished"] as const;
-  const field = fields.find((field) => spec[field] !== undefined);
+  const field = runOnlyFields.find((field) => spec[field] !== undefined);
   return field && `a Function does not support ${field}`;
 }
 

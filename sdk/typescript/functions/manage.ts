@@ -58,6 +58,16 @@ export async function deployedSpec({ spec, status }: FunctionResource, { client,
   return ((stored?.data as FunctionTemplate | undefined) ?? spec.template).spec;
 }
 
+/** Returns the latest spec of a function, including changes that are not yet deployed. */
+export async function latestSpec(name: string, scope: Scope): Promise<RunSpec | undefined> {
+  const [found, run] = await Promise.all([findFunction(name, scope), findRun(name, scope)]);
+  return templateOf(found) ?? (run && isFunction(run) ? run.spec : undefined);
+}
+
+/** A Function that is being deleted passes nothing on to its successor. */
+export const templateOf = (found: FunctionResource | undefined): RunSpec | undefined =>
+  found?.metadata.deletionTimestamp === undefined ? found?.spec.template.spec : undefined;
+
 /** A Function that was just stored, with warnings about the settings that its new template removes. */
 export type AppliedFunction = FunctionResource & { readonly warnings?: readonly string[] };
 

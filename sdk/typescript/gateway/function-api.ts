@@ -1,7 +1,7 @@
 import { rollbackTarget } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { FunctionBackend } from "#sdk/functions/client.ts";
-import { type AppliedFunction, rolloutOf } from "#sdk/functions/manage.ts";
+import { type AppliedFunction, ifVisible, rolloutOf, templateOf } from "#sdk/functions/manage.ts";
 import { isSettled, isSuperseded } from "#sdk/functions/rollout.ts";
 import type { Scaling } from "#sdk/functions/scaling.ts";
 import { emitWarning } from "#sdk/warning.ts";
@@ -44,6 +44,7 @@ export function gatewayBackend(api: TaskApi): FunctionBackend {
   return {
     getFunction,
     awaitRollout,
+    latestSpec: async (name) => templateOf(await ifVisible(getFunction(name))),
     async deploy(name, spec, options) {
       const applied = await write("PUT", at`/functions/${name}`, { spec, ...scalingIn(options) }, options.signal);
       for (const warning of applied.warnings ?? []) (options.onWarning ?? emitWarning)(warning);

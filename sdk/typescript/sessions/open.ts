@@ -4,6 +4,7 @@ import { StatusError } from "#kube/transport.ts";
 import { type CreateOptions, metadataOf } from "#sdk/cluster/create-options.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
+import { envOf, type ResourceOptions, resourcesOf, type Variables } from "#sdk/runs/settings.ts";
 import { formatDuration } from "#util/duration.ts";
 import { apiServerSessions } from "./api-server-route.ts";
 import {
@@ -16,11 +17,11 @@ import {
 import { type ClientSession, connectSession, type Session, type SessionRoute } from "./session.ts";
 
 /** Options for opening a session. */
-export interface OpenSessionOptions extends CreateOptions, OpeningOptions {
+export interface OpenSessionOptions extends CreateOptions, OpeningOptions, ResourceOptions {
   /** The name of the Runtime on which the session runs. */
   readonly runtime: string;
   /** Environment variables for all commands in the session. */
-  readonly env?: Readonly<Record<string, string>> | undefined;
+  readonly env?: Variables | undefined;
   /** How many commands can run at the same time. Additional commands are queued. Default: 1. */
   readonly parallelism?: number | undefined;
   /** Ends the session after this many seconds without an operation. Default: no limit. */
@@ -62,7 +63,8 @@ export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
       runtime,
       ...(options.isolation && { isolation: options.isolation }),
       mode: { session: { ...spec?.mode?.session, ...session } },
-      ...(env && { env: [...(spec?.env ?? []), ...Object.entries(env).map(([name, value]) => ({ name, value }))] }),
+      ...(env && { env: [...(spec?.env ?? []), ...envOf(env)] }),
+      ...resourcesOf(options, spec?.resources),
       ...(timeoutMs !== undefined && { timeout: formatDuration(timeoutMs) }),
     },
   };

@@ -5,24 +5,25 @@ import { modeOf } from "#api/runs/spec.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { specDuration } from "#sdk/durations.ts";
 import { pick } from "#sdk/pick.ts";
+import { envOf, type ResourceOptions, resourcesOf, type Variables } from "#sdk/runs/settings.ts";
 
 /**
  * What a task runs. Besides these fields, you can set any field of the spec of a Run, such as `runtime` and
  * `isolation`.
  */
-export interface TaskSpec extends Omit<RunSpec, "env"> {
+export interface TaskSpec extends Omit<RunSpec, "env">, ResourceOptions {
   /** The source code to run. This is short for `source.inline`. */
   readonly script?: string | undefined;
   /** The arguments of the script or, without a script, the command to run. This is short for `mode.task.args`. */
   readonly args?: readonly string[] | undefined;
   /** Environment variables, as a map or in the form of a Run's spec. */
-  readonly env?: Readonly<Record<string, string>> | RunSpec["env"];
+  readonly env?: Variables | RunSpec["env"];
   /** The time limit of the task. When it passes, the task ends as `Timeout`. */
   readonly timeoutSeconds?: number | undefined;
 }
 
 /** @throws TypeError if a field is set in two ways; StatusError 400 for the spec of a function or a session */
-export function runSpecOf({ script, args, env, timeoutSeconds, ...spec }: TaskSpec): RunSpec {
+export function runSpecOf({ script, args, env, requests, limits, timeoutSeconds, ...spec }: TaskSpec): RunSpec {
   if (modeOf(spec) !== "task") {
     const message = `mode: a ${modeOf(spec)} is not a task; use openSession for sessions, and deployFunction for functions`;
     throw new StatusError(failure(400, "BadRequest", message));
@@ -37,7 +38,8 @@ export function runSpecOf({ script, args, env, timeoutSeconds, ...spec }: TaskSp
     ...spec,
     ...(script !== undefined && { source: { inline: script } }),
     ...(args?.length && { mode: { task: { ...spec.mode?.task, args: [...args] } } }),
-    ...(env && { env: Array.isArray(env) ? env : Object.entries(env).map(([name, value]) => ({ name, value })) }),
+    ...(env && { env: envOf(env) }),
+    ...resourcesOf({ requests, limits }, spec.resources),
     ...(timeout !== undefined && { timeout }),
   };
 }

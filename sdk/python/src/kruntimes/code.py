@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from .arguments import checked_env, duration
+from .arguments import duration
 from .errors import FunctionCodeError
+from .settings import Variables, env_of
 from .source import PackedFolder, pack_folder, warn_about_left_out
 
 RUNTIMES = {".py": "python", ".sh": "bash", ".bash": "bash"} | dict.fromkeys([".mjs", ".js", ".cjs", ".ts", ".mts"], "node")
@@ -52,7 +53,7 @@ def read_code(
 
 
 def settings_of(
-    code: Code, env: Mapping[str, str] | None, parallelism: int | None, call_timeout: str | None
+    code: Code, env: Variables | None, parallelism: int | None, call_timeout: str | None
 ) -> dict[str, Any]:
     """Returns the spec of a replica, without its source."""
     function: dict[str, Any] = {"handler": code.handler}
@@ -64,7 +65,7 @@ def settings_of(
         function["callTimeout"] = duration(call_timeout)
     spec: dict[str, Any] = {"runtime": code.runtime, "mode": {"function": function}}
     if env:
-        spec["env"] = [{"name": name, "value": value} for name, value in checked_env(env).items()]
+        spec["env"] = env_of(env)
     return spec
 
 

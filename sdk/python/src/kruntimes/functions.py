@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import warnings
 from abc import ABC, abstractmethod
-from collections.abc import Generator, Mapping
+from collections.abc import Generator, Mapping, Sequence
 from time import monotonic
 from typing import Any, TypeVar
 
 from . import requests
 from .errors import FunctionNotReadyError, StatusError
+from .kept_settings import with_kept_settings
 from .models import Function, LogLine, Revision
 from .requests import Request, gateway_path, json_request, resource_path
 
@@ -59,7 +60,8 @@ class Functions(ABC):
     def __init__(self, namespace: str) -> None:
         self._namespace = namespace
 
-    def deploy(self, name: str, spec: Object, scaling: Object, timeout: float | None) -> Steps[Function]:
+    def deploy(self, name: str, spec: Object, remove_env: Sequence[str], scaling: Object, timeout: float | None) -> Steps[Function]:
+        spec = with_kept_settings(spec, (yield from self._latest_spec(name)), remove_env)
         applied = yield from self._apply(name, spec, scaling)
         for warning in applied.get("warnings", []):
             warnings.warn(f"function {name}: {warning}", stacklevel=2)
@@ -90,6 +92,11 @@ class Functions(ABC):
 
     def list_all(self) -> Steps[list[Function]]:
         return [function_of(one) for one in (yield Request("GET", self._list_path()))["items"]]
+
+    def _latest_spec(self, name: str) -> Steps[Object]:
+        """Includes changes that are not yet deployed. A Function that is being deleted passes nothing on to its successor."""
+        found = yield from _if_visible(self._get(name))
+        return {} if found is None or "deletionTimestamp" in found["metadata"] else dict(found["spec"]["template"]["spec"])
 
     def _rollout(self, applied: Object, timeout: float | None) -> Steps[Function]:
         name, started = applied["metadata"]["name"], monotonic()
@@ -204,6 +211,12 @@ class ApiServerFunctions(Functions):
         applied = yield from self._write(name, spec, scaling)
         return {**applied, "warnings": _removal_warnings(previous, applied["spec"]["template"]["spec"])}
 
+    def _latest_spec(self, name: str) -> Steps[Object]:
+        if spec := (yield from super()._latest_spec(name)):
+            return spec
+        run = yield from _if_visible(Request("GET", self._path("runs", name)))
+        return dict(run["spec"]) if run and "function" in run["spec"].get("mode", {}) else {}
+
     def _deployed_spec(self, name: str) -> Steps[Object]:
         """Returns the spec of the deployed revision, which differs from the template after a failed rollout."""
         found = yield from _ignoring_codes((404,), self._get(name))
@@ -292,8 +305,9 @@ def _scaled(spec: Mapping[str, Any], scaling: Object) -> Object:
 def _settings(spec: Object) -> list[str]:
     """Names the settings of a spec. The clients set installDependencies for every folder."""
     fields = {**spec.get("mode", {}).get("function", {}), **spec}
-    ignored = ["env", "mode", "source", "termination", *(["installDependencies"] if fields.get("installDependencies") else [])]
-    return [f"variable {one['name']}" for one in spec.get("env", [])] + [key for key in fields if key not in ignored]
+    ignored = ["env", "mode", "resources", "source", "termination", *(["installDependencies"] if fields.get("installDependencies") else [])]
+    amounts = [f"{name} {kind}" for kind in ("request", "limit") for name in spec.get("resources", {}).get(f"{kind}s", {})]
+    return [f"variable {one['name']}" for one in spec.get("env", [])] + amounts + [key for key in fields if key not in ignored]
 
 
 def _removal_warnings(before: Object, after: Object) -> list[str]:

@@ -7,10 +7,10 @@ from collections.abc import Callable, Mapping
 from time import monotonic
 from typing import Any
 
-from .arguments import checked_env
 from .errors import SessionEndedError, SessionOpenTimeoutError
 from .lifecycle import describe_status
 from .models import Task
+from .settings import Variables, env_of
 
 
 def warn_waiting(session: Task) -> None:
@@ -20,14 +20,13 @@ def warn_waiting(session: Task) -> None:
 
 
 def session_spec(
-    other: Mapping[str, Any], env: Mapping[str, str], fields: Mapping[str, Any], settings: Mapping[str, Any]
+    other: Mapping[str, Any], env: Variables, fields: Mapping[str, Any], settings: Mapping[str, Any]
 ) -> dict[str, Any]:
     """Builds the spec of a session's Run. `settings` are the fields of `mode.session`. Values that are None are omitted."""
-    variables = [{"name": name, "value": value} for name, value in checked_env(env).items()]
     return {
         **other,
         **_without_none(fields),
-        "env": [*other.get("env", ()), *variables],
+        "env": [*other.get("env", ()), *env_of(env)],
         "mode": {"session": {**other.get("mode", {}).get("session", {}), **_without_none(settings)}},
     }
 

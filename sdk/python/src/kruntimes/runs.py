@@ -8,9 +8,10 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
-from .arguments import checked_env, duration
+from .arguments import duration
 from .errors import StatusError
 from .models import Task
+from .settings import Variables, env_of
 
 Mode = Literal["task", "session"]
 
@@ -45,7 +46,7 @@ def task_spec(
     runtime: str,
     script: str | None,
     args: Sequence[str],
-    env: Mapping[str, str] | None,
+    env: Variables | None,
     timeout: str | None,
     isolation: str | None = None,
     other: Mapping[str, Any] | None = None,
@@ -62,7 +63,7 @@ def task_spec(
     fields = {
         "runtime": runtime,
         "source": None if script is None else {"inline": script},
-        "env": [{"name": name, "value": value} for name, value in checked_env(env).items()] if env else None,
+        "env": env_of(env) or None,
         "timeout": None if timeout is None else duration(timeout),
         "isolation": isolation,
     }

@@ -16,7 +16,7 @@ from .sync_concurrency import to_thread, uninterrupted
 from .sync_objects import list_all, read_unless
 from .sync_uploads import upload, upload_sender
 from .sync_workflow_actions import create_once
-from .arguments import checked_env, duration_of, seconds
+from .arguments import duration_of, seconds
 from .batch_files import BatchFilesError, InputFiles, LocalFiles, OutputFolder
 from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, MaskingCheck, info_of, json_lines, merged, new_batch, results_in, segments_of
 from .code import read_code
@@ -24,6 +24,7 @@ from .errors import KruntimesError, StatusError, WaitTimeoutError
 from .models import BatchInfo, ItemResult
 from .requests import Request, json_request, request_reader, resource_path
 from .retries import is_retryable
+from .settings import Amounts, Variables, env_of, with_resources
 from .source import PackedFolder, source_of
 
 Object = dict[str, Any]
@@ -39,11 +40,13 @@ class BatchMethods(Feature):
         code: str | os.PathLike[str] | None = None,
         handler: str | None = None,
         runtime: str | None = None,
-        env: Mapping[str, str] | None = None,
+        env: Variables | None = None,
         parallelism: int | None = None,
         item_timeout_seconds: float | None = None,
         backoff_limit_per_index: int | None = None,
         max_failed_indexes: int | None = None,
+        requests: Amounts | None = None,
+        limits: Amounts | None = None,
         spec: Mapping[str, Any] | None = None,
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
@@ -64,7 +67,7 @@ class BatchMethods(Feature):
         if the Runtime has no artifact store.
         """
         settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
-        whole = merged(settings, {"ttlSecondsAfterFinished": MAP_TTL_SECONDS, **(spec or {})})
+        whole = merged(settings, {"ttlSecondsAfterFinished": MAP_TTL_SECONDS, **with_resources(spec, requests, limits)})
         folder = None if output_dir is None else OutputFolder(output_dir)
         completed, annotations = self._batch_spec(items, whole, script, code, handler, runtime, True, output_dir)
         if completed is None:
@@ -96,11 +99,13 @@ class BatchMethods(Feature):
         code: str | os.PathLike[str] | None = None,
         handler: str | None = None,
         runtime: str | None = None,
-        env: Mapping[str, str] | None = None,
+        env: Variables | None = None,
         parallelism: int | None = None,
         item_timeout_seconds: float | None = None,
         backoff_limit_per_index: int | None = None,
         max_failed_indexes: int | None = None,
+        requests: Amounts | None = None,
+        limits: Amounts | None = None,
         spec: Mapping[str, Any] | None = None,
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
@@ -115,10 +120,11 @@ class BatchMethods(Feature):
 
         `parallelism` limits the items that run at the same time. A failed item is retried `backoff_limit_per_index` times,
         and the Batch stops when more than `max_failed_indexes` items have failed. `spec` sets any other field of the
-        Batch's spec, and `key` is an idempotency key.
+        Batch's spec, and `key` is an idempotency key. `env`, `requests` and `limits` are the same as for `submit_task`.
         """
         settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
-        completed, annotations = self._batch_spec(items, merged(settings, spec), script, code, handler, runtime, False)
+        whole = merged(settings, with_resources(spec, requests, limits))
+        completed, annotations = self._batch_spec(items, whole, script, code, handler, runtime, False)
         wanted = new_batch(completed or {}, key or uuid.uuid4().hex, name, labels, annotations)
         return info_of(create_once(self._api, "batches", wanted, name is not None))
 
@@ -311,7 +317,7 @@ def _stored_files(files: InputFiles, send: Callable[[Object], Object]) -> Object
 
 def _settings(
     args: Sequence[str],
-    env: Mapping[str, str] | None,
+    env: Variables | None,
     parallelism: int | None,
     item_timeout_seconds: float | None,
     backoff_limit_per_index: int | None,
@@ -321,7 +327,7 @@ def _settings(
         raise TypeError(f"args is {args!r}, but it must be a list of strings")
     return {
         "args": list(args) or None,
-        "env": [{"name": name, "value": value} for name, value in checked_env(env).items()] if env else None,
+        "env": env_of(env) or None,
         "parallelism": parallelism,
         "itemTimeout": duration_of("item_timeout_seconds", item_timeout_seconds),
         "backoffLimitPerIndex": backoff_limit_per_index,

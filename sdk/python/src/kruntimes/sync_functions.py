@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Sequence
 from typing import TypeVar, cast
 
 from .sync_api import Api, Feature
@@ -14,8 +14,10 @@ from .arguments import duration_of, either, seconds
 from .code import read_code, settings_of
 from .errors import StatusError
 from .functions import ApiServerFunctions, Functions, GatewayFunctions, Steps, scaling_of
+from .kept_settings import check_removed
 from .models import Function
 from .requests import Request
+from .settings import Amounts, Variables, with_resources
 from .source import PackedFolder, source_of
 
 T = TypeVar("T")
@@ -31,10 +33,12 @@ class FunctionMethods(Feature):
         runtime: str | None = None,
         ref: str | None = None,
         git_secret: str | None = None,
-        env: Mapping[str, str] | None = None,
+        env: Variables | None = None,
+        remove_env: Sequence[str] = (),
         parallelism: int | None = None,
         call_timeout_seconds: float | None = None,
-        limits: Mapping[str, str | int] | None = None,
+        requests: Amounts | None = None,
+        limits: Amounts | None = None,
         replicas: int | None = None,
         min_replicas: int | None = None,
         max_replicas: int | None = None,
@@ -47,23 +51,24 @@ class FunctionMethods(Feature):
         `handler` is `FUNCTION` or `FILE.FUNCTION`. The default file of a folder is `main`, `index`, `handler` or
         `app`, and its extension selects the default `runtime`. A Git repository requires `runtime`. `ref` is its
         branch, tag or commit, and `git_secret` names a Secret with its credentials. `parallelism` limits the
-        concurrent calls of each replica, and `call_timeout_seconds` limits each call. `limits` sets the `memory`,
-        `disk` and `processes` that each replica can use. The function keeps its number of replicas unless you set it,
-        as in `scale_function`.
+        concurrent calls of each replica, and `call_timeout_seconds` limits each call. `env`, `requests` and `limits`
+        are the same as for `submit_task`, and apply to each replica.
+
+        The function keeps its number of replicas unless you set it, as in `scale_function`. It also keeps its `requests`, the
+        fields that have no argument, and the variables that read a Secret or a ConfigMap, unless `remove_env` names them.
 
         Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout_seconds`. The previous
         revision then keeps serving. `timeout` and `call_timeout` (a duration such as `"2m"`) are earlier forms of the timeouts.
         """
         timeout = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
         _, call_timeout = either("call_timeout_seconds", duration_of("call_timeout_seconds", call_timeout_seconds), call_timeout=call_timeout)
+        check_removed(remove_env, env or {})
         scaling = scaling_of(replicas, min_replicas, max_replicas)
         code = to_thread(read_code, source, handler, runtime, ref, git_secret)
-        spec = {**settings_of(code, env, parallelism, call_timeout), "source": code.source}
-        if limits is not None:
-            spec["resources"] = {"limits": dict(limits)}
+        spec = with_resources({**settings_of(code, env, parallelism, call_timeout), "source": code.source}, requests, limits)
         if isinstance(code.source, PackedFolder):
             spec["source"] = source_of(code.source, upload_sender(self._api, self.namespace, code.runtime))
-        return perform(self._api, self._functions.deploy(name, spec, scaling, timeout))
+        return perform(self._api, self._functions.deploy(name, spec, remove_env, scaling, timeout))
 
     def get_function(self, name: str) -> Function:
         """Returns the current state of a Function, with its revision history."""

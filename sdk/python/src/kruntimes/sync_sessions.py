@@ -21,6 +21,7 @@ from .lifecycle import UNFINISHED, is_session, require_open, session_info_of
 from .models import SessionInfo, Task
 from .opening import Opening, session_spec, warn_waiting
 from .runs import digest_of, name_for_key, task_of_run
+from .settings import Amounts, Variables, with_resources
 
 
 class _Default(int):
@@ -41,7 +42,7 @@ class SessionMethods(Feature):
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
         annotations: Mapping[str, str] | None = None,
-        env: Mapping[str, str] | None = None,
+        env: Variables | None = None,
         parallelism: int | None = None,
         isolation: Literal["Pod"] | None = None,
         snapshot: str | None = None,
@@ -51,6 +52,8 @@ class SessionMethods(Feature):
         lease_timeout_seconds: int | None = None,
         open_timeout_seconds: float | None = None,
         on_waiting: Callable[[Task], None] = warn_waiting,
+        requests: Amounts | None = None,
+        limits: Amounts | None = None,
         spec: Mapping[str, Any] | None = None,
         idle_timeout: int | None = _Default(3600),
         isolated: bool = False,
@@ -62,6 +65,8 @@ class SessionMethods(Feature):
         commands at a time, by default one. Other clients can find it by its `name` or its `labels`. `spec` has
         additional fields for the spec of the session's Run. The session starts with the files of `snapshot`. With
         `pause_on_drain`, it is paused instead of lost when its Pod drains.
+
+        `env`, `requests` and `limits` are the same as for `submit_task`.
 
         The session ends when you leave its `with` block, after `timeout_seconds`, after `idle_timeout_seconds` without
         an operation, or after `lease_timeout_seconds` without a connected client. None means no limit. If the session
@@ -89,7 +94,7 @@ class SessionMethods(Feature):
         }
         if isinstance(idle_timeout_seconds, _Default) and "idleTimeoutSeconds" in (spec or {}).get("mode", {}).get("session", {}):
             del settings["idleTimeoutSeconds"]
-        wanted = session_spec(spec or {}, env or {}, fields, settings)
+        wanted = session_spec(with_resources(spec, requests, limits), env or {}, fields, settings)
         timeout = seconds("open_timeout_seconds", open_timeout_seconds, open_timeout=open_timeout)
         opening = Opening(timeout, on_waiting, is_new=True)
         key, created = uuid.uuid4().hex, None

@@ -17,6 +17,7 @@ from .deprecation import deprecated
 from .errors import TaskFailedError, WaitTimeoutError
 from .models import Task
 from .runs import digest_of, name_for_key, task_of_run, task_spec
+from .settings import Amounts, Variables, with_resources
 
 STEP_LABEL = "workflows.kruntimes.io/workflow-run-uid"
 
@@ -28,9 +29,11 @@ class TaskMethods(Feature):
         script: str | None = None,
         *,
         args: Sequence[str] = (),
-        env: Mapping[str, str] | None = None,
+        env: Variables | None = None,
         timeout_seconds: float | None = None,
         isolation: Literal["Pod"] | None = None,
+        requests: Amounts | None = None,
+        limits: Amounts | None = None,
         spec: Mapping[str, Any] | None = None,
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
@@ -43,7 +46,7 @@ class TaskMethods(Feature):
         A task that fails is returned, or raises `TaskFailedError` if you set `check`. Cancelling the call, or pressing
         Ctrl-C, cancels the task.
         """
-        whole = _spec(runtime, script, args, env, timeout_seconds, isolation, spec)
+        whole = _spec(runtime, script, args, env, timeout_seconds, isolation, with_resources(spec, requests, limits))
         return self._run_task(whole, key, check, name, labels, annotations)
 
     def submit_task(
@@ -52,9 +55,11 @@ class TaskMethods(Feature):
         script: str | None = None,
         *,
         args: Sequence[str] = (),
-        env: Mapping[str, str] | None = None,
+        env: Variables | None = None,
         timeout_seconds: float | None = None,
         isolation: Literal["Pod"] | None = None,
+        requests: Amounts | None = None,
+        limits: Amounts | None = None,
         spec: Mapping[str, Any] | None = None,
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
@@ -68,9 +73,13 @@ class TaskMethods(Feature):
         `spec` sets any other field of the Run's spec. `key` is an idempotency key: if you submit a task again with the same
         key, it runs only once.
 
+        To read a Secret or a ConfigMap that the Runtime lists, use a value such as
+        `{"valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}}` in `env`. `requests` reserves amounts of the Runtime's
+        capacity, such as `{"memory": "2Gi"}`. `limits` sets the `memory`, `disk` and `processes` that the program can use.
+
         Raises `StatusError` with the code 404 if the Runtime does not exist, or 422 if fields are invalid.
         """
-        whole = _spec(runtime, script, args, env, timeout_seconds, isolation, spec)
+        whole = _spec(runtime, script, args, env, timeout_seconds, isolation, with_resources(spec, requests, limits))
         return create_run(self._api, "task", whole, key or uuid.uuid4().hex, name, labels, annotations)
 
     def get_task(self, name: str) -> Task:
@@ -108,7 +117,7 @@ class TaskMethods(Feature):
         script: str | None = None,
         *,
         args: Sequence[str] = (),
-        env: Mapping[str, str] | None = None,
+        env: Variables | None = None,
         timeout: str | None = None,
         key: str | None = None,
     ) -> Task:
@@ -122,7 +131,7 @@ class TaskMethods(Feature):
         script: str | None = None,
         *,
         args: Sequence[str] = (),
-        env: Mapping[str, str] | None = None,
+        env: Variables | None = None,
         timeout: str | None = None,
         key: str | None = None,
     ) -> Task:
@@ -172,7 +181,7 @@ def _spec(
     runtime: str,
     script: str | None,
     args: Sequence[str],
-    env: Mapping[str, str] | None,
+    env: Variables | None,
     timeout_seconds: float | None,
     isolation: str | None,
     other: Mapping[str, Any] | None,

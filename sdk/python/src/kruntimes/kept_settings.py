@@ -1,0 +1,36 @@
+"""Carries settings over to the next deployment of a function's code, in the same way as the TypeScript SDK."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from .errors import FunctionCodeError
+
+_REPLACED = ("runtime", "source", "mode", "env", "resources")
+_REPLACED_IN_FUNCTION = ("handler", "installDependencies", "parallelism", "callTimeout", "idleTimeoutSeconds")
+_RUN_ONLY = ("workspace", "timeout", "termination", "retryPolicy", "ttlSecondsAfterFinished")
+
+
+def check_removed(remove_env: Sequence[str], env: Mapping[str, Any]) -> None:
+    if isinstance(remove_env, str):
+        raise TypeError(f"remove_env is {remove_env!r}, but it must be a list of names")
+    for name in remove_env:
+        if name in env:
+            raise FunctionCodeError(f"the variable {name} is both set and removed; do only one of the two")
+
+
+def with_kept_settings(spec: Mapping[str, Any], before: Mapping[str, Any], remove_env: Sequence[str]) -> dict[str, Any]:
+    """Adds the variables that read a Secret or a ConfigMap, the requests, and the fields that have no argument."""
+    function = {**_without(before.get("mode", {}).get("function", {}), _REPLACED_IN_FUNCTION), **spec["mode"]["function"]}
+    result = {**_without(before, (*_REPLACED, *_RUN_ONLY)), **spec, "mode": {"function": function}}
+    replaced = {*remove_env, *(one["name"] for one in spec.get("env", []))}
+    if references := [one for one in before.get("env", []) if "valueFrom" in one and one["name"] not in replaced]:
+        result["env"] = [*spec.get("env", []), *references]
+    if requests := before.get("resources", {}).get("requests"):
+        result["resources"] = {"requests": requests, **spec.get("resources", {})}
+    return result
+
+
+def _without(fields: Mapping[str, Any], names: Sequence[str]) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if name not in names}

@@ -1,0 +1,33 @@
+/**
+ * Carries settings over to the next deployment of a function's code. They are the settings that someone else may have
+ * added with kubectl, and without which the handler would fail.
+ */
+import type { RunSpec } from "#api/kinds/run.ts";
+
+/** Each deployment sets these fields again. */
+const replacedFields = ["runtime", "source", "mode", "env", "resources"];
+const replacedFunctionFields = ["handler", "installDependencies", "parallelism", "callTimeout", "idleTimeoutSeconds"];
+/** The fields that a function Run supports, and a Function does not. */
+export const runOnlyFields = ["workspace", "timeout", "termination", "retryPolicy", "ttlSecondsAfterFinished"] as const;
+
+const without = <T extends object>(fields: T | undefined, names: readonly string[]): Partial<T> =>
+  Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => !names.includes(name))) as Partial<T>;
+
+/**
+ * Adds the variables that read a Secret or a ConfigMap, the requests, and the fields that have no option.
+ *
+ * @param removeEnv the names of the variables that must not be kept
+ */
+export function withKeptSettings(spec: RunSpec, before: RunSpec | undefined, removeEnv: readonly string[]): RunSpec {
+  if (before === undefined || spec.mode?.function === undefined) return spec;
+  const replaced = new Set([...removeEnv, ...(spec.env ?? []).map(({ name }) => name)]);
+  const references = (before.env ?? []).filter(({ name, valueFrom }) => valueFrom && !replaced.has(name));
+  const requests = spec.resources?.requests ?? before.resources?.requests;
+  return {
+    ...without(before, [...replacedFields, ...runOnlyFields]),
+    ...spec,
+    mode: { function: { ...without(before.mode?.function, replacedFunctionFields), ...spec.mode.function } },
+    ...(references.length > 0 && { env: [...(spec.env ?? []), ...references] }),
+    ...(requests && { resources: { ...spec.resources, requests } }),
+  };
+}
