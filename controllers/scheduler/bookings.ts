@@ -38,7 +38,7 @@ export class Bookings {
   readonly #ledger: Ledger;
   readonly #times: Times;
   readonly #listener: BookingListener;
-  /** The workspaces that have a Run or a booking, by key. */
+  /** The workspaces that have a Run or a booking, or wait for their Pod to be observed, by key. */
   readonly #states = new Map<string, WorkspaceState>();
   /** The keys of the workspaces whose plans depend on each Pod. */
   readonly #byPod = new Map<string, Set<string>>();
@@ -104,8 +104,7 @@ export class Bookings {
 
   /** Derives the booking of a workspace from the current objects. */
   refresh(key: string): void {
-    const state = this.#states.get(key);
-    if (state === undefined) return;
+    const state: WorkspaceState = this.#states.get(key) ?? { runs: new Map(), plan: {} };
     const old = state.plan;
     const next = this.#nextRun(state);
     const plan = planBooking({
@@ -116,7 +115,8 @@ export class Bookings {
       slot: (podKey) => this.#ledger.slot(podKey),
     });
     state.plan = plan;
-    if (state.runs.size === 0 && plan.booking === undefined) this.#states.delete(key);
+    if (state.runs.size === 0 && plan.booking === undefined && plan.podKey === undefined) this.#states.delete(key);
+    else this.#states.set(key, state);
     if (plan.due === undefined) this.#due.delete(key);
     else this.#due.set(key, plan.due);
     this.#index(key, old.podKey, plan.podKey);

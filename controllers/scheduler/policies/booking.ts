@@ -1,5 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { amountsOf } from "#api/kubernetes/quantity.ts";
 import { defaultMaxBackoffMs } from "#api/runs/spec.ts";
+import { requestsOfSize } from "#api/runtimes/sizes.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { podKey } from "../pod-view.ts";
@@ -57,9 +59,31 @@ export function planBooking(facts: BookingFacts): BookingPlan {
 
   const { phase, boundPodUID = "", save } = workspace.status ?? {};
   if (phase !== "Bound" || save?.request !== undefined) return {};
-  if (next !== undefined) return planBound(facts, next, podKey(workspace.metadata.namespace, boundPodUID));
+
+  const key = podKey(workspace.metadata.namespace, boundPodUID);
   // A workspace gets its TTL when its sequence has ended, which can be earlier than its last Run expected.
-  return workspace.spec.ttlSecondsAfterUnused === undefined ? planHandoff(facts) : {};
+  const hasEnded = workspace.spec.ttlSecondsAfterUnused !== undefined;
+  const isOwned = workspace.metadata.ownerReferences?.some(({ controller }) => controller);
+  const isPaused = isOwned && !hasEnded && !next?.run.group;
+  const kept = isPaused ? planLargerPod(facts, key) : undefined;
+  if (kept !== undefined) return kept;
+
+  if (next !== undefined) return planBound(facts, next, key);
+  const handoff = hasEnded ? {} : planHandoff(facts);
+  // After a restart, the workspace can be observed before its Pod.
+  return isPaused && facts.slot(key)?.view === undefined ? { ...handoff, podKey: key } : handoff;
+}
+
+/**
+ * A larger Pod fits one sequence. If another took it during a pause, this one would wait for all of that sequence. The
+ * booking follows from the objects, so it outlasts a restart, and a Run outside the sequence.
+ */
+function planLargerPod({ grant, slot }: BookingFacts, key: string): BookingPlan | undefined {
+  const size = slot(key)?.view?.size;
+  if (size === undefined) return undefined;
+
+  const booking: Booking = { kind: "handedOff", podKey: key, requests: amountsOf(requestsOfSize(size)) ?? {} };
+  return { booking, ...(grant && { grant }), podKey: key };
 }
 
 /**
@@ -105,12 +129,8 @@ function planBound({ grant, slot, now }: BookingFacts, next: NextRun, key: strin
   return { bookingRole: "returning", booking: { kind: "awaited", podKey: key, requests }, podKey: key };
 }
 
-function planHandoff({ grant, now, slot }: BookingFacts): BookingPlan {
+function planHandoff({ grant, now }: BookingFacts): BookingPlan {
   if (grant === undefined) return {};
-  // A larger Pod fits one sequence. If another took it during a pause, this one would wait for all of that sequence.
-  const isOwnPod = slot(grant.booking.podKey)?.view?.size !== undefined && grant.booking.kind === "handedOff";
-  if (isOwnPod) return { booking: grant.booking, grant };
-
   const { booking, handoffMs, idleSince = now } = grant;
   const due = idleSince + handoffMs;
   return now < due ? { booking, grant: { ...grant, idleSince }, due } : {};
