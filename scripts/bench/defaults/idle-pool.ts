@@ -36,7 +36,8 @@ export async function resetPool(target: Target, { metadata, spec }: Runtime): Pr
     metadata: { ...ref, labels: metadata.labels ?? {}, annotations: metadata.annotations ?? {} },
     spec,
   });
-  const isReady = ({ status }: Runtime) => status?.readyReplicas === (spec.autoscaling?.minReplicas ?? spec.replicas);
+  const minimum = spec.autoscaling?.minReplicas ?? spec.replicas;
+  const isReady = ({ status }: Runtime) => status !== undefined && (status.readyReplicas ?? 0) === minimum;
   await until(target.client, runtimes, ref, isReady, timeoutMs);
   await settle();
 }

@@ -16,7 +16,7 @@ function withEnv(runtime: Runtime, env: WheelServer["env"]): Runtime {
   return { ...runtime, spec: { ...runtime.spec, template: { ...template, spec: { ...template.spec, containers } } } };
 }
 
-/** The first run installs the packages. All Pods of the run from the idle pool are new, and restore the packages. */
+/** The first run installs the packages. The Pods of the later runs are new, and restore the packages. */
 async function* measureKruntimes(contest: Contest): AsyncIterable<Sample> {
   const { client, namespace } = contest;
   await using created = contest.cleanup.use(new AsyncDisposableStack());
@@ -35,6 +35,9 @@ async function* measureKruntimes(contest: Contest): AsyncIterable<Sample> {
   await resetPool(contest, runtime);
   const downloads = wheels.downloads.length;
   yield* sampleTwice(contest, "python", project.run);
+
+  await resetPool(contest, { ...runtime, spec: { ...runtime.spec, replicas: 0 } });
+  yield await sample(contest, "kruntimes without Pods", podsOfRuntime("python"), project.run);
   if (wheels.downloads.length > downloads)
     throw new Error("the new Pods installed the packages instead of restoring them");
 }
