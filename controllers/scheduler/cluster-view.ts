@@ -11,6 +11,7 @@ import type { Bookings } from "./bookings.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Objects } from "./objects.ts";
 import { type PodView, podKey, viewPod } from "./pod-view.ts";
+import { isOwned } from "./policies/booking.ts";
 import type { Pool } from "./pool.ts";
 import type { Slot } from "./slot.ts";
 import type { ClusterState, RuntimeView } from "./snapshot.ts";
@@ -151,10 +152,12 @@ function viewSizes({ spec, status }: Runtime): NonNullable<RuntimeView["sizes"]>
 }
 
 /** Returns the fields that scheduling depends on. Usage counts and times change often and are irrelevant here. */
-function bindingOf({ metadata, spec, status }: PersistentWorkspace) {
+function bindingOf(workspace: PersistentWorkspace) {
+  const { metadata, spec, status } = workspace;
   return {
     uid: metadata.uid,
     deleting: metadata.deletionTimestamp !== undefined,
+    isOwned: isOwned(workspace),
     specRuntime: spec.runtime,
     hasTtl: spec.ttlSecondsAfterUnused !== undefined,
     phase: status?.phase,

@@ -1,6 +1,6 @@
 /** A job on a larger Pod keeps what other jobs have: its place at a gate, moves, retries and Retry from the failed step. */
 import { expect, test } from "vitest";
-import { runs, workflowRuns, workflows } from "#api/resources.ts";
+import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { namespace } from "./cluster.ts";
 import { millicoresOf } from "./limited-cluster.ts";
@@ -52,6 +52,18 @@ test.each([
   await simulation.act("Resume");
   await simulation.elapse(5000);
   expect(simulation.job()?.phase).toBe("Succeeded");
+  expect(simulation.started).toContain("other");
+});
+
+test("the next job can use the larger Pod of a workspace that was orphaned at a gate", async () => {
+  using simulation = await createPool({ saveWorkspaces: false });
+  await simulation.start([write, gate, read], large);
+  await simulation.elapse(10_000);
+  const workspace = { name: simulation.workspace()?.metadata.name ?? "", namespace };
+  await simulation.cluster.user.of(persistentWorkspaces).patch(workspace, { metadata: { ownerReferences: null } });
+
+  await startLongJob(simulation);
+  await simulation.elapse(10_000);
   expect(simulation.started).toContain("other");
 });
 

@@ -58,21 +58,26 @@ export function planBooking(facts: BookingFacts): BookingPlan {
   if (awaitsFirstRun(workspace)) return next === undefined ? {} : planUnbound(facts, next);
 
   const { phase, boundPodUID = "", save } = workspace.status ?? {};
-  if (phase !== "Bound" || save?.request !== undefined) return {};
+  if (phase !== "Bound" || save?.archive !== undefined) return {};
 
   const key = podKey(workspace.metadata.namespace, boundPodUID);
+  const isSaving = save?.request !== undefined;
   // A workspace gets its TTL when its sequence has ended, which can be earlier than its last Run expected.
   const hasEnded = workspace.spec.ttlSecondsAfterUnused !== undefined;
-  const isOwned = workspace.metadata.ownerReferences?.some(({ controller }) => controller);
-  const isPaused = isOwned && !hasEnded && !next?.run.group;
+  const isPaused = isOwned(workspace) && !hasEnded && (isSaving || !next?.run.group);
   const kept = isPaused ? planLargerPod(facts, key) : undefined;
   if (kept !== undefined) return kept;
 
-  if (next !== undefined) return planBound(facts, next, key);
-  const handoff = hasEnded ? {} : planHandoff(facts);
   // After a restart, the workspace can be observed before its Pod.
-  return isPaused && facts.slot(key)?.view === undefined ? { ...handoff, podKey: key } : handoff;
+  const awaitedPod = isPaused && facts.slot(key)?.view === undefined ? { podKey: key } : {};
+  if (isSaving) return awaitedPod;
+  if (next !== undefined) return { ...awaitedPod, ...planBound(facts, next, key) };
+  return hasEnded ? {} : { ...awaitedPod, ...planHandoff(facts) };
 }
+
+/** Whether a controller manages the workspace, and will therefore end its sequence. */
+export const isOwned = ({ metadata }: PersistentWorkspace): boolean =>
+  metadata.ownerReferences?.some(({ controller }) => controller) ?? false;
 
 /**
  * A larger Pod fits one sequence. If another took it during a pause, this one would wait for all of that sequence. The
