@@ -7,6 +7,9 @@ const shortSearch = { span: 100, link: 1000 } as const;
 /** An email address has at most 254 characters. */
 const emailSearch = 256;
 const maxLinkParentheses = 16;
+/** Logs have many of these, such as `[INFO]`. They cannot start a link, so they must not use up the budget. */
+const plainBrackets = /^!?\[[\w .:-]{0,100}\](?!\()/;
+const letterOrDigit = /[\p{L}\p{N}]/u;
 
 interface Token {
   readonly raw: string;
@@ -20,7 +23,8 @@ export class BoundedTokenizer extends Tokenizer {
   #budget = searchBudget;
 
   override emStrong(source: string, masked: string, previous?: string): Tokens.Em | Tokens.Strong | undefined {
-    if (!/^[*_]/.test(source)) return undefined;
+    const isInsideWord = source.startsWith("_") && letterOrDigit.test(previous ?? "");
+    if (!/^[*_]/.test(source) || isInsideWord) return undefined;
     // `masked` is the whole paragraph, and marked expects it to end where `source` ends.
     return this.#search(source, shortSearch.span, (part) =>
       super.emStrong(part, masked.slice(-source.length).slice(0, part.length), previous),
@@ -32,7 +36,7 @@ export class BoundedTokenizer extends Tokenizer {
   }
 
   override link(source: string): Tokens.Link | Tokens.Image | undefined {
-    if (!/^!?\[/.test(source)) return undefined;
+    if (!/^!?\[/.test(source) || plainBrackets.test(source)) return undefined;
     // marked reads the rest again from each opening parenthesis, which can start a title.
     return this.#search(source, shortSearch.link, (part) => super.link(part.split("(", maxLinkParentheses).join("(")));
   }

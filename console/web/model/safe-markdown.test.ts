@@ -49,6 +49,12 @@ test("long spans are formatted, and short spans also after many unpaired delimit
   );
 });
 
+test("a long span is formatted after an ordinary log", () => {
+  const long = "a".repeat(2000);
+  const nodes = safeMarkdown(`${"[INFO] test_case_1 passed in 3 ms\n".repeat(300)}\n**${long}**`);
+  expect(nodes.map(html).join("")).toContain(`<strong>${long}</>`);
+});
+
 test("extreme nesting does not throw", () => {
   expect(safeMarkdown(`${"<div>".repeat(2000)}deep`)).toHaveLength(1);
   expect(safeMarkdown(`${">".repeat(10_000)} deep`)).not.toEqual([]);
