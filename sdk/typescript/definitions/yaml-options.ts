@@ -10,7 +10,11 @@ export const yamlOptions = {
   uniqueKeys: (a: unknown, b: unknown) => a === b || (isScalar(a) && isScalar(b) && typed(a) === typed(b)),
   // The library would otherwise print its warnings directly.
   logLevel: "error",
-  customTags: (tags: readonly unknown[]) => tags.filter((tag) => !isForeign(tag)).map(withKubectlFloats),
+  customTags: (tags: readonly unknown[]) =>
+    tags
+      .filter((tag) => !isForeign(tag))
+      .map(withKubectlFloats)
+      .map(withKubectlIntegers),
 } as const;
 
 /** Compares keys by their source text, so that `y` and `on` are different keys. */
@@ -23,6 +27,13 @@ function withKubectlFloats(tag: unknown): unknown {
   const { tag: uri, test } = tag as { tag?: string; test?: RegExp };
   if (uri !== "tag:yaml.org,2002:float" || !(test?.test(".") || test?.test("e5"))) return tag;
   return { ...(tag as object), test: new RegExp(`^(?=[-+]?\\.?[0-9])(?:${test.source})`) };
+}
+
+/** The library would read a prefix without digits, such as `0x_`, as NaN. */
+function withKubectlIntegers(tag: unknown): unknown {
+  const { format = "", test } = tag as { format?: string; test?: RegExp };
+  if (!["BIN", "OCT", "HEX"].includes(format)) return tag;
+  return { ...(tag as object), test: new RegExp(`^(?![-+]?0[bx]?_+$)(?:${test?.source})`) };
 }
 
 function isForeign(tag: unknown): boolean {
