@@ -159,6 +159,7 @@ export const annotations = {
   diskSpace: "kruntimes.io/disk-space",
   /**
    * Set to `true` on the workspace of a job that had to stay on a cordoned node, because no other Pod could take it.
+   * Also set on the Run of a session that is going to move when its cordoned node is drained.
    */
   saveExpected: "kruntimes.io/save-expected",
   /** On the ReplicaSet of an isolated Pod, the UID of the only workspace that can use the Pod. */

@@ -705,10 +705,10 @@ spec:
                           minLength: 1
                           maxLength: 253
                         pauseOnDrain:
-                          description: If true, the session is paused when its Pod starts to drain, instead of being lost with the Pod. The Runtime must have an artifact store.
+                          description: If true, the session is paused when its Pod starts to drain, instead of moving to another Pod or being lost. The Runtime must have an artifact store.
                           type: boolean
                         pauseOnTimeout:
-                          description: If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends.
+                          description: If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends. The session also moves to another Pod if its Pod is deleted.
                           type: boolean
                         shared:
                           description: Gives the session the environment variables and `$TMPDIR` that the tasks with `shared` in its workspace have. The output of its commands is not masked. Its background processes end with the session.
@@ -1623,6 +1623,10 @@ spec:
                   description: Time at which the current attempt finished waiting for `spec.install`. If set, `spec.timeout` counts from this time.
                   type: string
                   format: date-time
+                moveTime:
+                  description: Time at which a session left a Pod that was being deleted, and later the time at which the next Pod started it. A move does not change `startTime`, so `spec.timeout` keeps counting.
+                  type: string
+                  format: date-time
                 completionTime:
                   description: Time at which the Run finished.
                   type: string
@@ -2128,7 +2132,7 @@ spec:
                       type: string
                       maxLength: 16384
                 snapshot:
-                  description: Saved files of a session. It is set from when the session is paused until it is Ready again.
+                  description: Saved files of a session. It is set from when the session is paused or leaves its Pod until it is Ready again.
                   type: object
                   x-kubernetes-validations:
                     - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"

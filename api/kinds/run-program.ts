@@ -272,13 +272,13 @@ export const Mode = Type.Object(
           pauseOnDrain: Type.Optional(
             Type.Boolean({
               description:
-                "If true, the session is paused when its Pod starts to drain, instead of being lost with the Pod. The Runtime must have an artifact store.",
+                "If true, the session is paused when its Pod starts to drain, instead of moving to another Pod or being lost. The Runtime must have an artifact store.",
             }),
           ),
           pauseOnTimeout: Type.Optional(
             Type.Boolean({
               description:
-                "If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends.",
+                "If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends. The session also moves to another Pod if its Pod is deleted.",
             }),
           ),
           shared: Type.Optional(

@@ -496,6 +496,11 @@ export const RunStatus = Type.Object(
         "Time at which the current attempt finished waiting for `spec.install`. If set, `spec.timeout` counts from this time.",
       ),
     ),
+    moveTime: Type.Optional(
+      Time(
+        "Time at which a session left a Pod that was being deleted, and later the time at which the next Pod started it. A move does not change `startTime`, so `spec.timeout` keeps counting.",
+      ),
+    ),
     completionTime: Type.Optional(Time("Time at which the Run finished.")),
     nextAttemptTime: Type.Optional(Time("Earliest time at which the next attempt can be scheduled.")),
     duration: Type.Optional(Type.String({ description: "Duration of the last attempt.", maxLength: 32 })),
@@ -517,7 +522,8 @@ export const RunStatus = Type.Object(
     endpoint: Type.Optional(RunEndpoint),
     snapshot: Type.Optional<typeof ArtifactRef>({
       ...ArtifactRef,
-      description: "Saved files of a session. It is set from when the session is paused until it is Ready again.",
+      description:
+        "Saved files of a session. It is set from when the session is paused or leaves its Pod until it is Ready again.",
     }),
     ...HistoryFields(),
     conditions: Type.Optional(Conditions()),

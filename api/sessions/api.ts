@@ -44,7 +44,7 @@ export const sessionCloseCodes = {
   malformed: 4001,
   /** A message was larger than {@link maxSessionMessageBytes}. */
   tooLarge: 1009,
-  /** The Pod's agent is shutting down or restarting. The client should reconnect. */
+  /** The Pod's agent is shutting down or restarting, or the session is moving. The client should reconnect. */
   goingAway: 1001,
 } as const;
 

@@ -145,6 +145,10 @@ const runProgress = {
     "Check the logs of the Pod's runtimed container.",
   ],
   HandedBack: ["The Pod could not accept the Run, so the Run is rescheduled.", "No action is needed."],
+  Moving: [
+    "The session's Pod is being deleted. The session continues on another Pod with its files, but without its processes.",
+    "Start your background processes again.",
+  ],
   Serving: ["The session or function is accepting requests.", "No action is needed."],
   Finalizing: [
     "The session or function rejects new requests, and ends when its current requests finish.",

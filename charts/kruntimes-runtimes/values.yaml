@@ -64,7 +64,7 @@ artifacts:
   # Maximum number of bytes in one artifact. Defaults to 4 GiB. The workspace volumes must have space for an artifact, and the
   # included store needs twice its size during the upload.
   maxArtifactBytes: null
-  # Saves workspaces to the store before their Pod is removed, so that jobs continue on another Pod. Has no effect without a store.
+  # Saves workspaces to the store before their Pod is removed, so that jobs and sessions continue on another Pod. Has no effect without a store.
   saveWorkspaces: false
   # Name of the PersistentVolumeClaim for the volume.
   claimName: artifacts

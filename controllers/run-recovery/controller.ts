@@ -1,4 +1,5 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
+import { annotations } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
@@ -19,7 +20,7 @@ import { withHistory } from "#machines/lib/history.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { type RunSnapshot, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
-import { mustPauseForDrain, pauseDeadline } from "./auto-pause.ts";
+import { expectsMove, mustPauseForDrain, pauseDeadline } from "./auto-pause.ts";
 import { FirstSeenTimes } from "./first-seen-times.ts";
 import { type ObservedState, recoveryObservers } from "./observe.ts";
 
@@ -78,6 +79,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     const outcome = await recover(key, signal);
     const time = reconcileTime(clock.now());
     await pauseIfDue(key, time);
+    await markExpectedMove(key);
     return byDeadline(outcome, time.nextDeadline(), clock.now());
   }
 
@@ -89,6 +91,18 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     const hasTimedOut = time.hasPassed(pauseDeadline(run));
     if (!hasTimedOut && !mustPauseForDrain(run, informers.pods.get(`${namespace}/${run.status?.assignedPod}`))) return;
     await ignoreNotFound(runClient.patch(run.metadata, { metadata: { resourceVersion }, spec: { paused: true } }));
+  }
+
+  /** Agents do not watch their Pods, so they learn about a cordon from the Run. */
+  async function markExpectedMove(key: string): Promise<void> {
+    const run = informers.runs.get(key);
+    if (run?.spec.mode?.session === undefined) return;
+    const { namespace, uid, annotations: marks } = run.metadata;
+    const pod = informers.pods.get(`${namespace}/${run.status?.assignedPod}`);
+    const isExpected = expectsMove(run, pod, informers.runtimes.get(`${namespace}/${run.spec.runtime}`));
+    if (isExpected === (marks?.[annotations.saveExpected] !== undefined)) return;
+    const metadata = { uid, annotations: { [annotations.saveExpected]: isExpected ? "true" : null } };
+    await ignoreNotFound(runClient.patch(run.metadata, { metadata }));
   }
 
   function recover(key: string, signal: AbortSignal): Promise<Outcome> {

@@ -1,5 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import { requestsOf } from "#api/runs/spec.ts";
+import { terminationOf } from "#api/sessions/moving.ts";
 import type { WaitingReason } from "#api/status/reasons.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { runMachine } from "#machines/run/machine.ts";
@@ -27,7 +28,7 @@ const isDeleted = ({ metadata }: Run): boolean => metadata.deletionTimestamp !==
 
 export const schedulerObservers: Observers<typeof runMachine, ObservedState> = {
   CANCEL: ({ run, now }) => {
-    const { termination } = run.spec;
+    const termination = terminationOf(run);
     if (termination === undefined || isDeleted(run)) return undefined;
     return { message: termination.message ?? "cancelled before it was scheduled", now };
   },

@@ -6,6 +6,7 @@ import { WebSocket } from "ws";
 import type { AgentLink } from "#agent-link/port.ts";
 import { sessionAgent } from "#agent-link/session-agent.ts";
 import { maxSessionMessageBytes, type SessionOperation, sessionProtocol } from "#api/sessions/api.ts";
+import { isMoving } from "#api/sessions/moving.ts";
 import { type MessageSocket, TransportError } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import { SessionConnection } from "#sdk/sessions/connection.ts";
@@ -41,8 +42,8 @@ export interface SandboxConnectionsDeps {
   readonly random: Random;
   readonly link: AgentLink;
   readonly key: KeyObject;
-  /** Resumes a sandbox that has `autoResume`, unless it is running. Returns its new state. */
-  readonly autoResume: (sandbox: Sandbox | undefined, signal: AbortSignal) => Promise<Sandbox | undefined>;
+  /** Waits for a sandbox that is moving, and resumes a sandbox that has `autoResume`. Returns its new state. */
+  readonly whenRunning: (sandbox: Sandbox | undefined, signal: AbortSignal) => Promise<Sandbox | undefined>;
   /** Reads the current state of a sandbox. */
   readonly find: (id: string) => Promise<Sandbox | undefined>;
 }
@@ -111,7 +112,7 @@ export class SandboxConnections {
       ?.keys()
       .some(({ disconnected }) => !disconnected.aborted);
     if (isConnected && known !== undefined && known.autoResumeSeconds === undefined) return known;
-    const sandbox = requireRunning(id, await this.#deps.autoResume(await this.#deps.find(id), signal));
+    const sandbox = requireRunning(id, await this.#deps.whenRunning(await this.#deps.find(id), signal));
     if (sandbox.run.status?.assignmentEpoch !== known?.run.status?.assignmentEpoch) this.#closeIdle(id);
     return sandbox;
   }
@@ -157,7 +158,9 @@ export class SandboxConnections {
   }
 
   async #open(id: string, signal: AbortSignal): Promise<MessageSocket> {
-    const sandbox = requireRunning(id, await this.#deps.find(id));
+    const found = await this.#deps.find(id);
+    if (isMoving(found?.run.status)) throw new TransportError(`sandbox ${id} is moving to another Pod`);
+    const sandbox = requireRunning(id, found);
     try {
       const stream = await this.#deps.link(sessionAgent(sandbox.run));
       const socket = new WebSocket(`ws://localhost/runs/${sandbox.run.metadata.uid}/session`, [sessionProtocol], {

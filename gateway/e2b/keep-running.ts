@@ -1,19 +1,46 @@
-/** Resumes sandboxes and extends their timeouts, for `connect()` and for automatic resume. */
+/** Resumes sandboxes and extends their timeouts, for `connect()` and for automatic resume, and waits for moves. */
 
 import { runs } from "#api/resources.ts";
 import { deadlineOf, timeoutOf } from "#api/runs/spec.ts";
+import { isMoving } from "#api/sessions/moving.ts";
 import { isConflict } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
-import { getSessionRun } from "#sdk/sessions/info.ts";
+import { describeStatus, getSessionRun } from "#sdk/sessions/info.ts";
 import { type NewSession, waitForSession } from "#sdk/sessions/opening.ts";
 import { resumeRun } from "#sdk/sessions/pausing.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { formatDuration } from "#util/duration.ts";
 import { httpError } from "./errors.ts";
-import { defaultTimeoutSeconds, isRunning } from "./sandbox.ts";
+import { defaultTimeoutSeconds, isRunning, type Sandbox } from "./sandbox.ts";
 
 /** The SDKs give up after 60 seconds, and should receive the reason before that. */
 const openTimeoutMs = 55_000;
+const movePollMs = 250;
+
+/**
+ * Returns the state of a sandbox once it is no longer moving to another Pod.
+ *
+ * @throws StatusError 503, whose message explains what the sandbox is waiting for
+ */
+export async function afterMove(
+  first: Sandbox | undefined,
+  find: (id: string) => Promise<Sandbox | undefined>,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Sandbox | undefined> {
+  const end = clock.monotonic() + openTimeoutMs;
+  let sandbox = first;
+  while (sandbox !== undefined && isMoving(sandbox.run.status)) {
+    const { metadata, status } = sandbox.run;
+    if (clock.monotonic() >= end)
+      throw httpError(503, `the sandbox is still moving to another Pod: ${describeStatus(metadata.name, status)}`);
+    await sleep(clock, movePollMs, signal);
+    signal.throwIfAborted();
+    sandbox = await find(metadata.name);
+  }
+  return sandbox;
+}
 
 /** @throws StatusError 500, whose message explains why the session did not become ready */
 export async function waitUntilReady(

@@ -3,6 +3,7 @@ import { createSecretKey, type KeyObject } from "node:crypto";
 import type { AgentLink } from "#agent-link/port.ts";
 import { decodeE2bKey, noE2bDomain } from "#api/gateway/e2b.ts";
 import { runs } from "#api/resources.ts";
+import { isMoving } from "#api/sessions/moving.ts";
 import { maxPort } from "#api/sessions/port-protocol.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Requester } from "#kube/requester.ts";
@@ -22,7 +23,7 @@ import type { Exchange } from "./exchange.ts";
 import { fileTransferRoutes } from "./file-transfer.ts";
 import { filesystemRoutes } from "./filesystem.ts";
 import { interpreterRoutes } from "./interpreter.ts";
-import { keepRunning } from "./keep-running.ts";
+import { afterMove, keepRunning } from "./keep-running.ts";
 import { processRoutes } from "./processes.ts";
 import { isAlive, isRunning, namespaceOf, type Sandbox, type SandboxSettings, sandboxOf } from "./sandbox.ts";
 import { checkSignedUrl, issueToken, type TokenKind, userOf } from "./tokens.ts";
@@ -89,7 +90,7 @@ export class E2bRouter {
       ...deps,
       key: this.#key,
       find: (id) => this.#find(id),
-      autoResume: (sandbox, signal) => this.#autoResume(sandbox, signal),
+      whenRunning: (sandbox, signal) => this.#whenRunning(sandbox, signal),
     });
     this.#ports = new PortConnections(deps);
     this.#recent = new Memo(deps.clock, 1024);
@@ -166,9 +167,10 @@ export class E2bRouter {
     admit(user.username);
     if (route === "GET /health") {
       const sandbox = await this.#find(id);
-      // The OpenAI Agents SDK replaces the files of a sandbox that is not running, so a sandbox that would resume
-      // counts as running.
-      if (!sandbox || (sandbox.autoResumeSeconds === undefined && !isAlive(sandbox, clock.now()))) throw notRunning();
+      // The OpenAI Agents SDK replaces the files of a sandbox that is not running, so a sandbox that is moving
+      // or would resume counts as running.
+      const comesBack = sandbox?.autoResumeSeconds !== undefined || isMoving(sandbox?.run.status);
+      if (!sandbox || !(comesBack || isAlive(sandbox, clock.now()))) throw notRunning();
       return exchange.send(204);
     }
     const handler = (port === envdPort ? envdRoutes : interpreterRoutes)[route];
@@ -194,7 +196,7 @@ export class E2bRouter {
     if (user === undefined && !sandbox.publicPorts) throw denied;
     const { namespace = "", uid } = sandbox.run.metadata;
     admit(user?.username ?? `anonymous in ${namespace}`);
-    const current = await this.#autoResume(sandbox, exchange.signal);
+    const current = await this.#whenRunning(sandbox, exchange.signal);
     if (current === undefined || !isRunning(current)) throw notRunning();
     // The server in the sandbox may use the last two headers for its own credentials.
     const headers = {
@@ -237,8 +239,9 @@ export class E2bRouter {
   /**
    * Requests to a sandbox carry no Kubernetes token, so the gateway uses its own identity. Authorize the request first.
    */
-  async #autoResume(sandbox: Sandbox | undefined, signal: AbortSignal): Promise<Sandbox | undefined> {
+  async #whenRunning(found: Sandbox | undefined, signal: AbortSignal): Promise<Sandbox | undefined> {
     const { client, clock, random } = this.#deps;
+    const sandbox = await afterMove(found, (id) => this.#find(id), clock, signal);
     if (sandbox?.autoResumeSeconds === undefined || isAlive(sandbox, clock.now())) return sandbox;
     const { name, namespace = "" } = sandbox.run.metadata;
     await keepRunning(name, sandbox.autoResumeSeconds, { client, namespace, clock, random }, signal);

@@ -24,7 +24,9 @@ export const handBack: Update<"REFUSE"> = (_, { message }) => ({ outcome: { kind
 export const cancel: Update<"CANCEL"> = (_, { message }) => ({ outcome: { kind: "Cancelled", message } });
 export const timeOut: Update<"TIMEOUT"> = (_, { message }) => ({ outcome: failure({ reason: "Timeout", message }) });
 export const interrupt: Update<"INTERRUPT"> = (_, event) => ({ outcome: failure(event) });
-export const pause: Update<"SAVED"> = (_, { snapshot }) => ({ outcome: { kind: "Paused", snapshot } });
+export const pause: Update<"SAVED"> = (_, { snapshot, isMove }) => ({
+  outcome: { kind: isMove ? "Moved" : "Paused", snapshot },
+});
 export const lose: Update<"RESUME"> = () => ({ outcome: executorRestarted });
 export const clearOutcome: Update<"FENCED"> = () => ({ outcome: undefined });
 export const fail: Update<"FAILED"> = (_, event) => ({ outcome: failure(event) });

@@ -33,8 +33,8 @@ export type AttemptEvent =
    * The program and its whole process group have exited. `message` adds details, such as a signal or the last output.
    */
   | { type: "EXIT"; exitCode: number; message?: string; outOfMemory?: boolean }
-  /** The files of the session are saved, because a pause was requested. */
-  | { type: "SAVED"; snapshot: ArtifactRef }
+  /** The files of the session are saved, because a pause was requested or the session moves to another Pod. */
+  | { type: "SAVED"; snapshot: ArtifactRef; isMove?: boolean }
   /** The outputs have been read. `artifacts` is the number of files to store. */
   | { type: "COLLECTED"; outputs: Record<string, string>; artifacts: number }
   | { type: "UPLOADED"; artifactRefs: ArtifactRef[] }

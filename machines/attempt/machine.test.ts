@@ -6,7 +6,7 @@ import { type AttemptOutcome, outcomeEvent } from "./outcome.ts";
 
 /** Describes an attempt's outcome, including the outputs of an unsuccessful attempt. */
 function describeOutcome(outcome: AttemptOutcome): string {
-  if (outcome.kind === "Succeeded" || outcome.kind === "HandedBack" || outcome.kind === "Paused") return outcome.kind;
+  if (outcome.kind !== "Failed" && outcome.kind !== "Cancelled") return outcome.kind;
   const { kind, message, outputs } = outcome;
   return `${kind} ${message}${outputs === undefined ? "" : ` ${JSON.stringify(outputs)}`}`;
 }
@@ -212,6 +212,12 @@ const resumptions: Record<string, { run: RunStatus; listed: boolean; boot: numbe
     want: undefined,
   },
   "an attempt that the executor knows continues": { run: claimed, listed: true, boot: claimTime - 1, want: "Known" },
+  "a session that has moved continues on a Pod that is younger than the session": {
+    run: { ...claimed, phase: "Ready", attempt: 2, moveTime: "2026-07-06T13:00:00.000000Z" },
+    listed: false,
+    boot: claimTime + 1,
+    want: "Known",
+  },
   "an attempt that an older executor does not know was never started": {
     run: claimed,
     listed: false,

@@ -190,7 +190,7 @@ const statechart = base.createStateConfig({
                       target: "Killing",
                       actions: [remember(updates.pause), "kill"],
                       description:
-                        "The session's files are saved. The agent stops the remaining processes before it reports the pause, so a session never runs on two Pods.",
+                        "The session's files are saved. The agent stops the remaining processes before it reports the pause or the move, so a session never runs on two Pods.",
                       meta: { writer: "agent" },
                     },
                     EXIT: [
@@ -452,7 +452,7 @@ export function newAttempt(): AttemptSnapshot {
 export function resumption(run: RunStatus, listed: boolean, executorBootTime: number): AttemptEvent | undefined {
   const isServing = run.phase === "Ready" || run.phase === "Finalizing";
   if (run.phase !== "Running" && !isServing) return undefined;
-  const claimed = parseTime(run.startTime);
+  const claimed = parseTime(run.moveTime ?? run.startTime);
   const bootedBeforeClaim = claimed !== undefined && executorBootTime <= claimed;
   // A session or function is intact as long as the executor has not restarted, whether or not a program is running.
   if (isServing ? bootedBeforeClaim : listed) return { type: "RESUME", execution: "Known" };

@@ -17,7 +17,7 @@ export type AttemptOutcome =
       artifactRefs?: ArtifactRef[];
     }
   | { kind: "Cancelled"; message: string; outputs?: Outputs; artifactRefs?: ArtifactRef[] }
-  | { kind: "Paused"; snapshot: ArtifactRef }
+  | { kind: "Paused" | "Moved"; snapshot: ArtifactRef }
   | { kind: "HandedBack"; message: string };
 
 /**
@@ -115,6 +115,8 @@ export function outcomeEvent(outcome: AttemptOutcome, retry: Retry, now: number)
     }
     case "Paused":
       return { type: "PAUSE", snapshot: outcome.snapshot, now };
+    case "Moved":
+      return { type: "MOVE", snapshot: outcome.snapshot, now };
     case "HandedBack":
       return { type: "HAND_BACK", message: outcome.message, now };
   }

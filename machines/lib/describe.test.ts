@@ -162,10 +162,11 @@ test("branches of one event are distinguished by their number", () => {
   const { transitions } = describe(lifecycle("run").machine);
   const fail = transitions.filter(({ event, from }) => event === "FAIL" && from === "Running");
   expect(fail.map(({ id, guard, to }) => ({ id, guard, to }))).toEqual([
-    { id: "Running FAIL 1", guard: "isResuming", to: "Paused" },
-    { id: "Running FAIL 2", guard: "retryAllowed", to: "Pending" },
-    { id: "Running FAIL 3", guard: "timedOut", to: "Timeout" },
-    { id: "Running FAIL 4", guard: undefined, to: "Failed" },
+    { id: "Running FAIL 1", guard: "timedOutWhileMoving", to: "Timeout" },
+    { id: "Running FAIL 2", guard: "isResuming", to: "Paused" },
+    { id: "Running FAIL 3", guard: "retryAllowed", to: "Pending" },
+    { id: "Running FAIL 4", guard: "timedOut", to: "Timeout" },
+    { id: "Running FAIL 5", guard: undefined, to: "Failed" },
   ]);
 });
 

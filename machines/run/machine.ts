@@ -5,6 +5,7 @@ import type { RunUsage } from "#api/kinds/limits.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import { limitReasons } from "#api/runs/limits.ts";
 import { isInstalling, isRetried, type Retry, withUncountedAttempts } from "#api/runs/spec.ts";
+import { isMoving } from "#api/sessions/moving.ts";
 import type { RunFailureReason, WaitingReason } from "#api/status/reasons.ts";
 import { jsonEqual } from "#util/json.ts";
 import { flatten } from "../lib/flatten.ts";
@@ -57,7 +58,9 @@ export type RunEvent =
   | { type: "FINALIZE"; message: string; now: number }
   /** Agent: a pause was requested, the session's files are saved, and its processes have exited. */
   | { type: "PAUSE"; snapshot: ArtifactRef; now: number }
-  /** Agent: this generation of the spec requested a pause, but the session's files could not be saved. */
+  /** Agent: the Pod is being deleted, the session's files are saved, and its processes have exited. */
+  | { type: "MOVE"; snapshot: ArtifactRef; now: number }
+  /** Agent: the session's files could not be saved for a move, or for the pause that this generation requested. */
   | { type: "PAUSE_FAILED"; message: string; generation: number; now: number }
   /** Controller: this generation of the spec no longer asks for a pause. */
   | { type: "RESUME"; generation: number; now: number }
@@ -124,10 +127,13 @@ const base = setup({
     /** The session has not already failed to resume for this generation of the spec. */
     isNewRequest: ({ context: { status } }, { generation }: { generation: number }) =>
       status.reason !== "ResumeFailed" || status.observedGeneration !== generation,
-    /** The Run is a session that was paused, and has not been Ready since. */
+    /** The Run is a session that was paused or has left its Pod, and has not been Ready since. */
     isResuming: ({ context }) => context.status.snapshot !== undefined,
     /** No attempt has reported a commit yet. */
     hasNoCommit: ({ context }) => context.status.commit === undefined,
+    /** The Run is a session that exceeded spec.timeout between two Pods. */
+    timedOutWhileMoving: ({ context }, { reason }: { reason: RunFailureReason }) =>
+      reason === "Timeout" && isMoving(context.status),
     /** The status reports an installation. */
     isInstalling: ({ context }) => isInstalling(context.status),
     /** The status does not report an installation. */
@@ -292,6 +298,13 @@ const statechart = base.createStateConfig({
         },
         FAIL: [
           {
+            guard: { type: "timedOutWhileMoving", params: ({ event }) => event },
+            target: "Timeout",
+            actions: write(updates.fail),
+            description: "The session exceeded spec.timeout before it was Ready on its next Pod.",
+            meta: { writer: "agent", reason: "Timeout" },
+          },
+          {
             guard: "isResuming",
             target: "Paused",
             actions: write(updates.failToResume),
@@ -393,7 +406,7 @@ const statechart = base.createStateConfig({
       states: {
         Ready: {
           description:
-            "The session or function is accepting requests. Its state exists only on this Pod, so a session must be paused before it can move to another Pod.",
+            "The session or function is accepting requests. Its state exists only on this Pod, so a session's files must be saved before it can move to another Pod.",
           on: {
             SERVE: {
               guard: { type: "movedTo", params: ({ event }) => event },
@@ -414,10 +427,17 @@ const statechart = base.createStateConfig({
                 "A pause was requested. The session's files are saved and its processes have exited, so the assignment is cleared.",
               meta: { writer: "agent" },
             },
+            MOVE: {
+              target: "Pending",
+              actions: write(updates.move),
+              description:
+                "The Pod is being deleted. The session's files are saved and its processes have exited, so the session is scheduled again.",
+              meta: { writer: "agent", reason: "Moving" },
+            },
             PAUSE_FAILED: {
               guard: { type: "isNewFailure", params: ({ event }) => event },
               actions: write(updates.failToPause),
-              description: "A pause was requested, but the files could not be saved. The session stays open.",
+              description: "The files could not be saved for a pause or a move. The session stays open.",
               meta: { writer: "agent", reason: "PauseFailed" },
             },
           },

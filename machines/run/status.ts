@@ -6,6 +6,7 @@ import type { RunUsage } from "#api/kinds/limits.ts";
 import type { RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { Condition } from "#api/meta.ts";
 import { backoffAfter, type Retry, withUncountedAttempts } from "#api/runs/spec.ts";
+import { isMoving } from "#api/sessions/moving.ts";
 import { removeCondition, setCondition } from "#api/status/conditions.ts";
 import type { Reason, RunFailureReason, WaitingReason } from "#api/status/reasons.ts";
 import { formatDuration } from "#util/duration.ts";
@@ -64,9 +65,10 @@ export function assignTo(fields: RunFields, to: { pod: string; podUID: string })
   };
 }
 
-/** Begins an attempt. */
+/** Begins an attempt. A session that is moving keeps its start time, from which its timeout counts. */
 export function claim(fields: RunFields, { now }: { now: number }): RunFields {
-  return { ...fields, attempt: (fields.attempt ?? 0) + 1, startTime: timestamp(now) };
+  const time = isMoving(fields) ? { moveTime: timestamp(now) } : { startTime: timestamp(now) };
+  return { ...fields, attempt: (fields.attempt ?? 0) + 1, ...time };
 }
 
 export function recordCommit(fields: RunFields, { commit }: { commit: string }): RunFields {
@@ -128,8 +130,15 @@ export function finalize(fields: RunFields, event: { message: string; now: numbe
 
 /** Releases the Pod of a session whose files are saved. */
 export function pause(fields: RunFields, { snapshot }: { snapshot: ArtifactRef }): RunFields {
-  const { endpoint: _endpoint, startTime: _startTime, conditions: _conditions, ...rest } = withoutAssignment(fields);
+  const { endpoint: _endpoint, conditions: _conditions, ...rest } = withoutStart(withoutAssignment(fields));
   return { ...rest, snapshot };
+}
+
+/** Like {@link pause}, for a session that continues on another Pod. */
+export function move(fields: RunFields, { snapshot, now }: { snapshot: ArtifactRef; now: number }): RunFields {
+  const { endpoint: _endpoint, conditions: _conditions, ...rest } = withoutAssignment(fields);
+  const message = `Pod ${fields.assignedPod} is being deleted, so the session moves to another Pod with its files`;
+  return { ...rest, snapshot, moveTime: timestamp(now), reason: "Moving", message };
 }
 
 /** Records why a session is still open. */
@@ -144,8 +153,7 @@ export function resume(fields: RunFields, { generation }: { generation: number }
 
 /** Returns a session to Paused, with the files that were saved when it was paused. */
 export function failToResume(fields: RunFields, { message }: { message: string }): RunFields {
-  const { startTime: _, ...rest } = withoutAssignment(fields);
-  return { ...rest, reason: "ResumeFailed", message: clip(message) };
+  return { ...withoutStart(withoutAssignment(fields)), reason: "ResumeFailed", message: clip(message) };
 }
 
 /** Ends a Run that succeeded. */
@@ -205,6 +213,10 @@ function withoutWaitReason(fields: RunFields): RunFields {
 
 function withoutAssignment(fields: RunFields): RunFields {
   const { assignedPod: _pod, assignedPodUID: _uid, installedTime: _time, ...rest } = withoutWaitReason(fields);
+  return rest;
+}
+
+function withoutStart({ startTime: _start, moveTime: _move, ...rest }: RunFields): RunFields {
   return rest;
 }
 

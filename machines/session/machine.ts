@@ -16,6 +16,8 @@ export type SessionEvent =
   | { type: "FINISHED" }
   /** The Run asks for a pause. */
   | { type: "PAUSE" }
+  /** The Pod is being deleted, and the session has no operation in progress or cannot wait any longer. */
+  | { type: "MOVE" }
   /** The files are in the artifact store. */
   | { type: "SAVED"; snapshot: ArtifactRef }
   /** The files could not be saved, and the Run's status reports why. */
@@ -33,6 +35,10 @@ export type SessionEffect =
   | { type: "save" }
   /** The attempt ends with a pause. */
   | { type: "pause"; snapshot: ArtifactRef }
+  /** Like `save`, but new operations wait for the next Pod instead of failing. */
+  | { type: "saveToMove" }
+  /** The attempt ends, and the session continues on another Pod. */
+  | { type: "move"; snapshot: ArtifactRef }
   /** The attempt ends with a timeout. */
   | { type: "expire"; message: string };
 
@@ -53,6 +59,11 @@ const base = setup({
       assertEvent(event, "SAVED");
       return { type: "pause" as const, snapshot: event.snapshot };
     }),
+    saveToMove: emit({ type: "saveToMove" }),
+    move: emit(({ event }) => {
+      assertEvent(event, "SAVED");
+      return { type: "move" as const, snapshot: event.snapshot };
+    }),
     expire: emit(({ context }) => ({ type: "expire" as const, message: context.message ?? "" })),
   },
 });
@@ -64,7 +75,7 @@ const base = setup({
 export const sessionMachine = base.createMachine({
   id: "session",
   description:
-    "A session or function, as tracked by the agent in its Pod. It becomes ready, serves requests, and then drains, expires or is paused.",
+    "A session or function, as tracked by the agent in its Pod. It becomes ready, serves requests, and then drains, expires, is paused or moves.",
   context: {},
   initial: "Opening",
   states: {
@@ -91,6 +102,12 @@ export const sessionMachine = base.createMachine({
           target: "Saving",
           actions: "save",
           description: "A pause of the session was requested.",
+          meta: { writer: "agent" },
+        },
+        MOVE: {
+          target: "Moving",
+          actions: "saveToMove",
+          description: "The Pod is being deleted, and the session is idle or cannot wait any longer.",
           meta: { writer: "agent" },
         },
         EXPIRE: {
@@ -128,6 +145,24 @@ export const sessionMachine = base.createMachine({
         },
       },
     },
+    Moving: {
+      description:
+        "The agent stops the running operations and saves the session's files. New operations wait for the next Pod.",
+      on: {
+        SAVED: {
+          target: "Moved",
+          actions: "move",
+          description: "The files are in the artifact store.",
+          meta: { writer: "agent", reason: "Moving" },
+        },
+        SAVE_FAILED: {
+          target: "Open",
+          description: "The files could not be saved. The session continues for as long as its Pod exists.",
+          meta: { writer: "agent", reason: "PauseFailed" },
+        },
+      },
+    },
+    Moved: { tags: ["terminal"], description: "The files are saved. The Run is scheduled again next." },
     Saved: { tags: ["terminal"], description: "The files are saved. The Run becomes Paused next." },
     Drained: { tags: ["terminal"], description: "All requests have finished. The results are stored next." },
     Expired: { tags: ["terminal"], description: "The session or function was unused for too long." },

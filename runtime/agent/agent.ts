@@ -2,6 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { isTerminal, unfinishedRuns } from "#api/runs/spec.ts";
+import { isMovable, terminationOf } from "#api/sessions/moving.ts";
 import { createController } from "#kube/controller.ts";
 import { createInformer } from "#kube/informer.ts";
 import { done } from "#kube/outcome.ts";
@@ -156,7 +157,9 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       drained?.();
     },
   };
-  const workspaceTransfers = new WorkspaceTransfers(context, view, shutdown.signal);
+  const workspaceTransfers = new WorkspaceTransfers(context, view, shutdown.signal, () =>
+    runners.values().some(({ expectsSave }) => expectsSave),
+  );
   const cleaner = createController({
     name: "workspace-cleanup",
     workers: removals,
@@ -225,6 +228,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     const runner = runners.get(uid);
     if (runner !== undefined) {
       runner.observe(run);
+      if (runner.expectsSave) void workspaceTransfers.announceSaves();
       return;
     }
     if (!isNew(run)) return;
@@ -245,7 +249,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   function begin(run: Run): void {
     const runner = new AttemptRunner(run, context);
     runners.set(runner.runUid, runner);
-    if (run.spec.termination !== undefined) {
+    if (terminationOf(run) !== undefined) {
       runner.observe(run);
       return;
     }
@@ -481,7 +485,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         void Promise.all([storeLogs(), workspaceTransfers.drained(signal)]).then(() => idle.abort());
       };
       drained();
-      if (workspaceTransfers.mayNeedSaves && !options?.discardsFiles) {
+      const mayMoveSessions = store !== undefined && runners.values().some(({ run }) => isMovable(run.spec));
+      if ((workspaceTransfers.mayNeedSaves || mayMoveSessions) && !options?.discardsFiles) {
         const lastSaves = new LastSaves(deps, workspaceTransfers, runners);
         await lastSaves.wait(timeoutMs, signal);
         if (lastSaves.hasInterrupted) await storeLogs();

@@ -1,19 +1,23 @@
-/** Jobs on a cordoned node, in a cluster where a new Pod takes a minute to start. */
+/** Jobs and sessions on a cordoned node, in a cluster where a new Pod takes a minute to start. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
+import { runs } from "#api/resources.ts";
 import { isReady } from "#controllers/pods.ts";
 import * as cordon from "#controllers/runtime-pool/cordon.ts";
 import { pods } from "#kube/builtin.ts";
+import { namespace } from "./cluster.ts";
 import { createSavingSimulation, gate, minute, read, write } from "./saving-cluster.ts";
 
 type Simulation = Awaited<ReturnType<typeof createSavingSimulation>>;
 
 /** The simulated cluster has no Node objects, so this supplies the state of the job's node, and wakes the pool. */
-async function setNode(simulation: Simulation, placement: cordon.Placement) {
-  const pod =
-    simulation.pods().find(({ metadata }) => metadata.name === simulation.workspace()?.status?.boundPod) ??
-    expect.unreachable();
+async function setNode(
+  simulation: Simulation,
+  placement: cordon.Placement,
+  name = simulation.workspace()?.status?.boundPod,
+) {
+  const pod = simulation.pods().find(({ metadata }) => metadata.name === name) ?? expect.unreachable();
   const node = vi.spyOn(cordon, "placementOf");
   node.mockImplementation(({ metadata }) => (metadata.uid === pod.metadata.uid ? placement : "open"));
   onTestFinished(() => node.mockRestore());
@@ -78,4 +82,19 @@ test("an uncordon withdraws the expected save", async () => {
   await setNode(simulation, "open");
   await simulation.elapse(2 * minute);
   expect([mark(), simulation.job()?.moves]).toEqual([undefined, undefined]);
+});
+
+test("a session stays on its Pod until the eviction, and keeps the included store running", async () => {
+  using simulation = await createSavingSimulation();
+  const { cluster } = simulation;
+  const session = () => cluster.object(runs, "lab");
+  await cluster.user
+    .of(runs)
+    .create({ metadata: { name: "lab", namespace }, spec: { runtime: "bash", mode: { session: {} } } });
+  await simulation.until(() => session()?.status?.phase === "Ready");
+  const { metadata } = await setNode(simulation, "cordoned", session()?.status?.assignedPod);
+  expect(await simulation.store.list()).toMatchObject([{ name: `${metadata.uid}.pending` }]);
+  await setNode(simulation, "open", metadata.name);
+  expect(session()?.metadata.annotations?.[annotations.saveExpected]).toBeUndefined();
+  expect(session()?.status).toMatchObject({ phase: "Ready", attempt: 1 });
 });

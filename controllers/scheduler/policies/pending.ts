@@ -1,5 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import { requestsOf } from "#api/runs/spec.ts";
+import { terminationOf } from "#api/sessions/moving.ts";
 import { parseTime } from "#util/time.ts";
 
 /** What to do with a Pending Run before looking for a Pod. */
@@ -21,7 +22,7 @@ export type PendingAction =
  */
 export function pendingAction(run: Run, now: number): PendingAction {
   if (run.metadata.deletionTimestamp !== undefined) return { kind: "leave" };
-  if (run.spec.termination !== undefined) return { kind: "cancel" };
+  if (terminationOf(run) !== undefined) return { kind: "cancel" };
   if (requestsOf(run.spec) === undefined) return { kind: "invalid" };
   const until = parseTime(run.status?.nextAttemptTime);
   if (until !== undefined && until > now) return { kind: "sleep", until };

@@ -1,7 +1,10 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Amounts } from "#api/kubernetes/quantity.ts";
+import { annotations } from "#api/labels.ts";
 import { isTerminal, requestsOf } from "#api/runs/spec.ts";
+import { terminationOf } from "#api/sessions/moving.ts";
 import { killDeadlineOf } from "#api/sessions/pausing.ts";
+import type { RunLayout } from "#files/layout.ts";
 import { removePausedRun, removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
 import type { Interruption } from "#machines/attempt/events.ts";
@@ -20,7 +23,7 @@ import { stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { AttemptIdentity } from "../identity/attempt-identity.ts";
-import type { Service } from "../services/service.ts";
+import type { MoveRequest, Service } from "../services/service.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
 import { reportCommit, reportOutcome, writeClaim } from "./attempt-status.ts";
 import { collect, salvage } from "./collect.ts";
@@ -78,6 +81,7 @@ export class AttemptRunner {
   #termination: string | undefined;
   readonly #terminated = new AbortController();
   #ending: Promise<void> | undefined;
+  #isAskedToMove = false;
   readonly #processesExited = new AbortController();
   readonly #opened = Promise.withResolvers<void>();
 
@@ -114,8 +118,19 @@ export class AttemptRunner {
     );
   }
 
-  get #isPaused(): boolean {
-    return this.#snapshot.context.outcome?.kind === "Paused";
+  /** Whether the session's files are saved, for a pause or a move. */
+  get #isSaved(): boolean {
+    const kind = this.#snapshot.context.outcome?.kind;
+    return kind === "Paused" || kind === "Moved";
+  }
+
+  /** Whether the session is going to need the store, because its Pod is being deleted or its node is cordoned. */
+  get expectsSave(): boolean {
+    return this.#isAskedToMove || this.run.metadata.annotations?.[annotations.saveExpected] !== undefined;
+  }
+
+  get layout(): RunLayout {
+    return this.#attempt.layout;
   }
 
   get run(): Run {
@@ -156,6 +171,12 @@ export class AttemptRunner {
     this.#send({ type: "INTERRUPT", ...interruption });
   }
 
+  /** Moves a session to another Pod. Repeat the call, because a session that is still opening ignores it. */
+  move(request: MoveRequest): void {
+    this.#isAskedToMove = true;
+    this.mode.host?.move(request);
+  }
+
   /**
    * Resumes the attempt after an agent restart.
    * @param exitTime when the program exited, in milliseconds since the epoch; undefined if it has not exited
@@ -183,7 +204,7 @@ export class AttemptRunner {
     }
     this.#attempt.run = run;
     if (this.#hasNewDeadline) this.#armTimeout();
-    const { termination } = run.spec;
+    const termination = terminationOf(run);
     if (termination === undefined) {
       this.mode.host?.noteChange();
       return;
@@ -274,7 +295,7 @@ export class AttemptRunner {
       case "cleanup":
         this.#identity?.stop();
         this.#removed = this.#background("could not remove the Run's files", () =>
-          this.#isPaused
+          this.#isSaved
             ? removePausedRun(deps.files, this.#attempt.layout, this.id)
             : removeRun(deps.files, this.#attempt.layout),
         );
@@ -391,7 +412,7 @@ export class AttemptRunner {
     this.#noteEnding();
     const ended =
       this.#killCause === "timed-out" ? "the session has ended, because it timed out" : "the session has ended";
-    this.mode.host?.close(this.#termination ?? (this.#isPaused ? "the session was paused" : ended));
+    this.mode.host?.close(this.#termination ?? (this.#isSaved ? "the session was paused" : ended));
     this.#work.abort(new Error("the attempt was stopped"));
     this.#work = new AbortController();
     const pending = [...this.#pending];

@@ -1,5 +1,5 @@
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
-import type { Service } from "../services/service.ts";
+import type { MoveRequest, Service } from "../services/service.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
 import type { PreparedAttempt } from "./prepare.ts";
 
@@ -25,6 +25,7 @@ export interface ServiceControl {
   /** The Run has changed. */
   noteChange(): void;
   drain(message: string): void;
+  move(request: MoveRequest): void;
   close(reason: string): void;
 }
 

@@ -9,7 +9,7 @@ import {
 } from "#machines/session/machine.ts";
 import type { Cancel, Clock } from "#system/ports.ts";
 import { formatDuration } from "#util/duration.ts";
-import type { Service, ServiceLimits } from "./service.ts";
+import type { MoveRequest, Service, ServiceLimits } from "./service.ts";
 
 /** The state of a service as a {@link ServiceHost} observes it. All times are on the monotonic clock. */
 export interface ObservedService {
@@ -17,6 +17,9 @@ export interface ObservedService {
   readonly drain: string | undefined;
   /** Whether a pause was requested. */
   readonly pause?: boolean;
+  readonly move?: MoveRequest | undefined;
+  /** Whether a client may still be waiting for a result. After a move, that client would send its request again. */
+  readonly owesResults?: boolean | undefined;
   /** Whether the Run's phase is Finalizing. */
   readonly isFinalizing: boolean;
   readonly busy: number;
@@ -45,7 +48,8 @@ export function observeService(
   if (hasExpired(observed.idleSince, idleMs, now)) {
     return { type: "EXPIRE", message: `no requests were received for ${formatDuration(idleMs ?? 0)}` };
   }
-  return undefined;
+  const isIdle = observed.busy === 0 && !observed.owesResults;
+  return observed.move === "Now" || (observed.move === "WhenIdle" && isIdle) ? { type: "MOVE" } : undefined;
 }
 
 const hasExpired = (since: number | undefined, ms: number | undefined, now: number) =>
@@ -59,19 +63,19 @@ export interface ServiceHostDeps {
   /** Marks the Run Finalizing. Returns false if this agent no longer owns the Run. */
   readonly finalize: (message: string) => Promise<boolean>;
   readonly shouldPause: () => boolean;
-  /** Saves the files for a pause. Returns undefined if that failed, in which case the service continues. */
-  readonly save: (service: Service) => Promise<ArtifactRef | undefined>;
+  /** Saves the files for a pause or a move. Returns undefined if that failed, in which case the service continues. */
+  readonly save: (service: Service, isMove: boolean) => Promise<ArtifactRef | undefined>;
 }
 
 /** How a service ended without being stopped. */
 export type ServiceEnd =
   | { readonly kind: "drained" }
   | { readonly kind: "expired"; readonly message: string }
-  | { readonly kind: "saved"; readonly snapshot: ArtifactRef };
+  | { readonly kind: "saved"; readonly snapshot: ArtifactRef; readonly isMove: boolean };
 
 /**
  * The logic that sessions and functions share. It executes the effects of the `session` statechart for one
- * {@link Service}, from when its files are ready until it is drained, expires, is paused or is aborted.
+ * {@link Service}, from when its files are ready until it is drained, expires, is paused, moves or is aborted.
  */
 export class ServiceHost {
   readonly service: Service;
@@ -79,6 +83,9 @@ export class ServiceHost {
   readonly #ended = Promise.withResolvers<ServiceEnd>();
   #snapshot: SessionSnapshot = newSession();
   #drain: string | undefined;
+  #move: MoveRequest | undefined;
+  /** The latest request that has started a move. After a failed save, only a more urgent request starts another. */
+  #triedMove: MoveRequest | undefined;
   #isFinalizing = false;
   #disconnectedSince: number | undefined;
   #idleSince: number | undefined;
@@ -113,6 +120,12 @@ export class ServiceHost {
     this.#observe();
   }
 
+  /** Requests a move to another Pod. The caller repeats the request until the service has ended. */
+  move(request: MoveRequest): void {
+    if (this.#move !== "Now") this.#move = request;
+    this.#observe();
+  }
+
   /** Handles a new version of the Run, which may request a pause. */
   noteChange(): void {
     this.#observe();
@@ -135,6 +148,8 @@ export class ServiceHost {
     const observed = {
       drain: this.#drain,
       pause: this.#deps.shouldPause(),
+      move: this.#move === this.#triedMove ? undefined : this.#move,
+      owesResults: this.#move && this.service.owesResults,
       isFinalizing: this.#isFinalizing,
       busy,
       disconnectedSince: this.#disconnectedSince,
@@ -170,15 +185,15 @@ export class ServiceHost {
         }, this.#ended.reject);
         return;
       case "save":
-        void this.#deps.save(this.service).then((snapshot) => {
-          this.#send(snapshot === undefined ? { type: "SAVE_FAILED" } : { type: "SAVED", snapshot });
-          // A client gets the full time limits to react to a failed pause.
-          this.#disconnectedSince = this.#idleSince = undefined;
-          this.#observe();
-        }, this.#ended.reject);
+        this.#save(false);
+        return;
+      case "saveToMove":
+        this.#triedMove = this.#move;
+        this.#save(true);
         return;
       case "pause":
-        this.#ended.resolve({ kind: "saved", snapshot: effect.snapshot });
+      case "move":
+        this.#ended.resolve({ kind: "saved", snapshot: effect.snapshot, isMove: effect.type === "move" });
         return;
       case "complete":
         this.#ended.resolve({ kind: "drained" });
@@ -189,6 +204,15 @@ export class ServiceHost {
       default:
         effect satisfies never;
     }
+  }
+
+  #save(isMove: boolean): void {
+    void this.#deps.save(this.service, isMove).then((snapshot) => {
+      this.#send(snapshot === undefined ? { type: "SAVE_FAILED" } : { type: "SAVED", snapshot });
+      // A client gets the full time limits to react to a failed pause.
+      this.#disconnectedSince = this.#idleSince = undefined;
+      this.#observe();
+    }, this.#ended.reject);
   }
 }
 

@@ -105,7 +105,7 @@ export class ServiceMode implements RunMode {
   }
 
   /**
-   * Waits until the service has drained, expired or been saved for a pause. After an agent restart, this opens the
+   * Waits until the service has drained, expired or been saved. After an agent restart, this opens the
    * service again first.
    */
   async #follow(control: AttemptControl): Promise<void> {
@@ -123,7 +123,7 @@ export class ServiceMode implements RunMode {
     }
     const end = await this.host?.ended;
     if (end?.kind === "expired") return control.send({ type: "TIMEOUT", message: end.message });
-    if (end?.kind === "saved") return control.send({ type: "SAVED", snapshot: end.snapshot });
+    if (end?.kind === "saved") return control.send({ type: "SAVED", snapshot: end.snapshot, isMove: end.isMove });
     // Background processes must exit before artifacts are collected and the slot is reused.
     await killAttempt(deps, attempt.id, "cancelled", shutdownSignal);
     control.onProcessesExited();

@@ -7,6 +7,8 @@ export interface Service {
   readonly busy: number;
   /** Clients that are connected. */
   readonly connected: number;
+  /** Whether a client may still be waiting for the result of a finished request. Only sessions keep results. */
+  readonly owesResults?: boolean;
   /** Sets up the service. After an agent restart, it recovers the work in progress. */
   open(): Promise<void>;
   /** Rejects new requests. Accepted requests continue. */
@@ -20,6 +22,9 @@ export interface Service {
   /** Counts a connection to a port as activity until the returned function is called. Only sessions have ports. */
   hold?(socket: MessageSocket): () => void;
 }
+
+/** When a session must leave its Pod. */
+export type MoveRequest = "WhenIdle" | "Now";
 
 /** How long a service may be unused, in milliseconds. An absent value means no limit. */
 export interface ServiceLimits {

@@ -19,6 +19,8 @@ export interface OperationsDeps extends CommandDeps, SnapshotDeps, Pick<FileOper
   readonly timeoutMs: number;
   /** The default timeout of a terminal, if it has one. */
   readonly terminalTimeoutMs: number | undefined;
+  /** Whether the session may have run on another Pod, whose executor knew the commands that it had started. */
+  readonly isRestored?: boolean;
   /** Called whenever the session's `busy` or `connected` count changes. */
   readonly changed: () => void;
 }
@@ -111,6 +113,9 @@ export class Operations {
     if (request.runCode !== undefined && after > 0) {
       const message = "the outcome of the code is unknown, because the Pod's agent restarted or the result has expired";
       return { reason: "Lost", message };
+    }
+    if (this.#deps.isRestored && command !== undefined && after > 0) {
+      return { reason: "Lost", message: "the outcome of the command is unknown, because the session has left its Pod" };
     }
     const rejection = this.#rejectionOf(request, command !== undefined && !terminal && !background);
     if (rejection !== undefined) return rejection;

@@ -12,20 +12,22 @@ import { clientRetryMs, requireStore, saveSession } from "./snapshots.ts";
  * Stops the operations of a session and saves its files. The attempt stays open at the executor until then, so that the
  * session can continue if the save fails.
  *
+ * @param isMove whether the session continues on another Pod at once
  * @returns undefined if the save failed. The Run's status then reports why.
  */
 export async function saveForPause(
   context: AttemptContext,
   attempt: Attempt,
   session: Session,
+  isMove: boolean,
 ): Promise<ArtifactRef | undefined> {
   const { deps } = context;
   const signal = AbortSignal.any([session.closed, context.shutdownSignal]);
   try {
     requireStore(deps.store, deps); // before any command is stopped
-    await session.suspend();
+    await (isMove ? session.suspendForMove() : session.suspend());
     // A session on a draining Pod has no second chance.
-    const retryMs = attempt.run.spec.mode?.session?.pauseOnDrain ? storeTimeoutMs : clientRetryMs;
+    const retryMs = isMove || attempt.run.spec.mode?.session?.pauseOnDrain ? storeTimeoutMs : clientRetryMs;
     return await saveSession(context, attempt, signal, retryMs);
   } catch (error) {
     signal.throwIfAborted();

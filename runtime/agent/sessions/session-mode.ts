@@ -49,8 +49,10 @@ export function sessionMode(context: AttemptContext, attempt: Attempt, spec: Ses
         home: spec.home,
         // No client can connect until the Run is Ready.
         isNew: attempt.run.status?.phase === "Running",
+        isRestored: attempt.number > 1,
       }),
-    save: async (service) => (service instanceof Session ? saveForPause(context, attempt, service) : undefined),
+    save: async (service, isMove) =>
+      service instanceof Session ? saveForPause(context, attempt, service, isMove) : undefined,
   });
 }
 

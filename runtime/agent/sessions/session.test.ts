@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
+import { sessionCloseCodes } from "#api/sessions/api.ts";
 import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import type { Session } from "./session.ts";
 
@@ -228,4 +229,25 @@ test("a queued command does not start after its session has closed", async () =>
   session.close("over");
   await fixture.clock.elapse(100);
   expect(fixture.started).toHaveLength(1);
+});
+
+test.each<[string, (moving: Session) => void]>([
+  ["has left its Pod", (moving) => moving.close("over")],
+  ["stays after a failed save", (moving) => moving.unsuspend()],
+])("a move lets a short command finish, and defers a new one until the session %s", async (_, end) => {
+  await client.send("short", commandOf({ durationMs: 1000 }));
+  const suspended = session.suspendForMove();
+  await client.send("new", printing);
+  await fixture.clock.elapse(10_000);
+  await suspended;
+  expect([client.of("short").at(-1)?.type, client.of("new"), session.owesResults]).toEqual(["completed", [], true]);
+  end(session);
+  expect(client.closes).toEqual([sessionCloseCodes.goingAway]);
+});
+
+test("a command that started on the previous Pod does not run again", async () => {
+  const next = fixture.connect(fixture.create(() => {}, true));
+  const resent = { type: "send", id: "a", operation: printing, after: 1 } as const;
+  expect(await next.sendMessage(resent)).toMatchObject({ reason: "Lost" });
+  expect(fixture.started).toEqual([]);
 });

@@ -29,6 +29,11 @@ export interface SessionDeps extends OperationsDeps {
  */
 const stopTimeoutMs = killGraceMs + 3000;
 const stopCheckMs = 10;
+/** How long a session that must move now lets its operations finish. Short calls therefore never fail. */
+const finishTimeoutMs = 3000;
+/** How long the clients have to receive the last results. */
+const deliveryTimeoutMs = 1000;
+const movingMessage = "the session is moving to another Pod";
 const pausing = {
   reason: "Finalizing",
   message: "the session is being paused and is not accepting new operations",
@@ -46,6 +51,7 @@ export class Session implements Service {
   readonly #shutdown = new AbortController();
   #held = 0;
   #isSuspended = false;
+  #isMoving = false;
 
   constructor(deps: SessionDeps) {
     this.#deps = deps;
@@ -60,6 +66,12 @@ export class Session implements Service {
     const countsBackground = !this.#operations.isDraining && this.connected > 0;
     const operations = this.#operations.unfinished.filter(({ background }) => countsBackground || !background);
     return operations.length + (this.#operations.isDraining ? 0 : this.#held);
+  }
+
+  get owesResults(): boolean {
+    return this.#operations.all.some(
+      ({ state, background, hasReaders }) => state === "Done" && (!background || hasReaders),
+    );
   }
 
   get connected(): number {
@@ -85,19 +97,34 @@ export class Session implements Service {
 
   /** Rejects new operations, and stops the unfinished operations so that they no longer change files. */
   async suspend(): Promise<void> {
-    const { clock } = this.#deps;
     this.#isSuspended = true;
     // The newest operation comes first, so that no queued command starts in a slot that becomes free.
     for (const operation of this.#operations.unfinished.reverse()) operation.send({ type: "STOP", cause: "cancelled" });
-    const end = clock.monotonic() + stopTimeoutMs;
-    while (this.#operations.unfinished.length > 0 && clock.monotonic() < end && !this.closed.aborted) {
-      await sleep(clock, stopCheckMs, this.closed);
-    }
+    await this.#waitWhile(() => this.#operations.unfinished.length > 0, stopTimeoutMs);
     await this.#operations.interpreters.flush();
   }
 
+  /** Like {@link suspend}, but new operations get no response. Their clients send them again when they reconnect. */
+  async suspendForMove(): Promise<void> {
+    this.#isMoving = true;
+    await this.#waitWhile(() => this.busy > 0, finishTimeoutMs);
+    await this.suspend();
+    await this.#waitWhile(() => this.owesResults, deliveryTimeoutMs);
+  }
+
   unsuspend(): void {
-    this.#isSuspended = false;
+    if (this.#isMoving) this.#disconnect(sessionCloseCodes.goingAway, "the session stays on its Pod");
+    this.#isSuspended = this.#isMoving = false;
+  }
+
+  async #waitWhile(holds: () => boolean, timeoutMs: number): Promise<void> {
+    const { clock } = this.#deps;
+    const end = clock.monotonic() + timeoutMs;
+    while (holds() && clock.monotonic() < end && !this.closed.aborted) await sleep(clock, stopCheckMs, this.closed);
+  }
+
+  #disconnect(code: number, reason: string): void {
+    for (const client of this.#clients) client.close(code, reason);
   }
 
   async open(): Promise<void> {
@@ -111,7 +138,9 @@ export class Session implements Service {
   close(reason: string): void {
     this.#operations.drain();
     this.#shutdown.abort(new Error(reason));
-    for (const client of this.#clients) client.close(sessionCloseCodes.ended, reason);
+    // If the session has ended instead of moving, its clients learn that from the Run.
+    if (this.#isMoving) this.#disconnect(sessionCloseCodes.goingAway, movingMessage);
+    else this.#disconnect(sessionCloseCodes.ended, reason);
   }
 
   rejection(): ApiStatus | undefined {
@@ -175,6 +204,7 @@ export class Session implements Service {
     switch (message.type) {
       case "send":
       case "attach": {
+        if (known === undefined && this.#isMoving) return;
         if (known === undefined && this.#isSuspended) return reply({ type: "failed", id, seq: 0, ...pausing });
         const operation =
           message.type === "send" ? this.#operations.begin(id, message.operation, message.after) : known;
@@ -224,6 +254,8 @@ export class Session implements Service {
       if (event.type === "output") {
         const { data, ...head } = event;
         await reply({ id, ...head }, data);
+      } else if (event.type === "failed" && event.reason === "Cancelled" && this.#isMoving) {
+        await reply({ id, ...event, message: `${event.message}, because ${movingMessage}; its files are kept` });
       } else await reply({ id, ...event });
     }
   }

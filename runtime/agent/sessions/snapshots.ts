@@ -3,6 +3,7 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { sessionSnapshots } from "#api/resources.ts";
+import { isMoving } from "#api/sessions/moving.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
@@ -16,6 +17,9 @@ import { retryTransient } from "../retry.ts";
 
 /** How long a client waits for a store that is down, in milliseconds. */
 export const clientRetryMs = 30_000;
+
+/** How long a session that is moving waits for a store that is down. A node drain can take the store down too. */
+const moveRetryMs = 3_600_000;
 
 /** @throws ArtifactInvalidError if the Runtime has no store */
 export function requireStore(store: ArtifactStore | undefined, { self }: AgentDeps): ArtifactStore {
@@ -44,7 +48,7 @@ export async function saveSession(
   return withStore(context, run, signal, save, clock.now() + retryMs);
 }
 
-/** Restores the files of a session that is resumed, or that starts from a snapshot. Returns an event if that fails. */
+/** Restores the files of a session that is resumed, moves, or starts from a snapshot. Returns an event if that fails. */
 export async function restoreSession(
   context: AttemptDeps,
   run: Run,
@@ -66,12 +70,12 @@ export async function restoreSession(
         signal,
         context.pools.disk.reserver(signal),
       );
-    await withStore(context, run, signal, load, clock.now() + clientRetryMs);
+    await withStore(context, run, signal, load, clock.now() + (isMoving(run.status) ? moveRetryMs : clientRetryMs));
     return undefined;
   } catch (error) {
     signal.throwIfAborted();
     const reason = error instanceof StoreUnavailableError ? "ArtifactStoreUnavailable" : "ArtifactInputFailed";
-    const description = paused === undefined ? `snapshot ${name}` : "the files of the paused session";
+    const description = paused === undefined ? `snapshot ${name}` : "the saved files of the session";
     return { type: "FAILED", reason, message: `could not restore ${description}: ${errorMessage(error)}` };
   }
 }

@@ -1,8 +1,12 @@
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { runtimes } from "#api/resources.ts";
+import { isMovable, movesWithItsFiles } from "#api/sessions/moving.ts";
 import { savesWithoutRuntime } from "#api/workspaces/save.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
 import { isEvicted } from "#kube/pod-disruption.ts";
 import type { Interruption } from "#machines/attempt/events.ts";
+import { savedDirectories } from "#runtime/snapshots/format.ts";
 import { sleep } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 import type { AttemptRunner } from "../attempts/attempt-runner.ts";
@@ -17,10 +21,18 @@ const measureIntervalMs = 2000;
 const podIntervalMs = 5000;
 /** The end of the Pod's grace period, in which the executor stops the remaining processes. */
 const shutdownMs = 5000;
+/** How long a session that must move can take to finish or stop its operations, before its save starts. */
+const sessionStopMs = 10_000;
 
 const empty: WorkspaceSize = { bytes: 0, entries: 0 };
 
-/** Stops the Runs of a terminating Pod in time to save their workspaces. Each drain has one instance. */
+/** The name of a session's save. No workspace has such a name. */
+const saveOf = ({ runUid }: AttemptRunner): string => `session/${runUid}`;
+
+/**
+ * Stops the Runs of a terminating Pod in time to save their workspaces, and moves its sessions. Each drain has one
+ * instance.
+ */
 export class LastSaves {
   readonly #deps: AgentDeps;
   readonly #transfers: WorkspaceTransfers;
@@ -34,6 +46,8 @@ export class LastSaves {
   #podEnd: number | undefined;
   #reason: Interruption["reason"] = "PodDeleted";
   #podSavesWorkspaces = false;
+  /** It is read only if the Pod has a session. */
+  #runtime: RuntimeSpec | undefined;
 
   constructor(deps: AgentDeps, transfers: WorkspaceTransfers, runners: ReadonlyMap<string, AttemptRunner>) {
     this.#deps = deps;
@@ -66,25 +80,36 @@ export class LastSaves {
     while (!signal.aborted) {
       // The drain also waits for a save that the controller has yet to request.
       const awaitsSave = this.#transfers.pendingSaves().length > 0 || (this.#podSavesWorkspaces && !isSaved);
-      if (awaitsSave) this.#interruptDueRuns(drainEnd);
-      const isStopping = this.#runners.values().some((runner) => this.#interrupted.has(runner));
+      const hasSessions = this.#movingSessions().length > 0;
+      if (awaitsSave || hasSessions) this.#stopDueRuns(drainEnd);
+      const isStopping = hasSessions || this.#runners.values().some((runner) => this.#interrupted.has(runner));
       const end = isSaved && !isStopping ? drainEnd : Math.max(drainEnd, (this.#podEnd ?? 0) - shutdownMs);
       if (clock.now() >= end) return;
       await sleep(clock, Math.min(checkIntervalMs, end - clock.now()), signal);
     }
   }
 
+  #movingSessions(): AttemptRunner[] {
+    return [...this.#runners.values()].filter(({ run }) => movesWithItsFiles(run.spec, this.#runtime));
+  }
+
   /** The executor stops no task while the drain waits for a save, so this also stops the tasks without a workspace. */
-  #interruptDueRuns(drainEnd: number): void {
+  #stopDueRuns(drainEnd: number): void {
     const { clock, gracePeriodMs = killGraceMs } = this.#deps;
     const podEnd = this.#podEnd;
     if (podEnd === undefined) return;
-    const sizes = new Map(this.#transfers.pendingSaves().map((name) => [name, this.#sizes.get(name) ?? empty]));
+    const workspaces = this.#transfers.pendingSaves();
+    const sessions = this.#movingSessions();
+    const saves = [...workspaces, ...sessions.map(saveOf)];
+    const sizes = new Map(saves.map((name) => [name, this.#sizes.get(name) ?? empty]));
     // A deletion with its own grace period can end the Pod before the drain timeout.
     const drainMs = Math.min(drainEnd, podEnd) - this.#start;
     const starts = latestStarts(sizes, podEnd, drainMs);
-    for (const name of sizes.keys())
-      if (clock.now() >= Math.min(drainEnd, starts.get(name) ?? drainEnd)) this.#transfers.markDue(name);
+    const isDue = (name: string, aheadMs = 0) =>
+      clock.now() >= Math.min(drainEnd, (starts.get(name) ?? Number.POSITIVE_INFINITY) - aheadMs);
+    for (const name of workspaces) if (isDue(name)) this.#transfers.markDue(name);
+    for (const session of sessions) session.move(isDue(saveOf(session), sessionStopMs) ? "Now" : "WhenIdle");
+    if (sessions.length > 0) void this.#transfers.announceSaves();
     for (const runner of this.#runners.values()) {
       const { workspace = "", isRunningTask } = runner;
       // Only the failure of a running task allows a save without the processes, so stopping other Runs gains nothing.
@@ -115,20 +140,34 @@ export class LastSaves {
     if (isEvicted(pod)) this.#reason = "PodEvicted";
     this.#podSavesWorkspaces = savesWithoutRuntime(pod);
     const end = parseTime(deletionTimestamp);
+    if (end === undefined) return;
     // The timestamp is too late if this node's clock lags behind the API server's clock.
-    if (end !== undefined) this.#podEnd = Math.min(end, this.#start + graceSeconds * 1000);
+    this.#podEnd = Math.min(end, this.#start + graceSeconds * 1000);
+    if (this.#deps.store === undefined || !this.#runners.values().some(({ run }) => isMovable(run.spec))) return;
+    this.#runtime ??= (await client.of(runtimes).get({ namespace: self.namespace, name: self.runtime }, signal)).spec;
   }
 
   async #measure(): Promise<void> {
-    const { files, directorySize } = this.#deps;
+    const { files } = this.#deps;
     for (const name of this.#transfers.pendingSaves()) {
       // Only a save that waits needs an estimate, and a measurement would slow the others down.
       if (this.#runners.size === 0 && !this.#transfers.waitsForProcesses(name)) continue;
       const { directory, reserved } = workspaceLayout(files.root, name);
-      const work = (await directorySize?.(directory)) ?? empty;
-      const home = (await directorySize?.(reserved)) ?? empty;
-      this.#sizes.set(name, { bytes: work.bytes + home.bytes, entries: work.entries + home.entries });
+      this.#sizes.set(name, await this.#sizeOf([directory, reserved]));
     }
+    for (const session of this.#movingSessions()) {
+      if (session.service?.busy)
+        this.#sizes.set(saveOf(session), await this.#sizeOf(savedDirectories(session.layout).values()));
+    }
+  }
+
+  async #sizeOf(directories: Iterable<string>): Promise<WorkspaceSize> {
+    let total = empty;
+    for (const directory of directories) {
+      const { bytes, entries } = (await this.#deps.directorySize?.(directory)) ?? empty;
+      total = { bytes: total.bytes + bytes, entries: total.entries + entries };
+    }
+    return total;
   }
 
   async #findProcesses(signal: AbortSignal): Promise<void> {

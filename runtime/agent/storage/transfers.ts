@@ -44,6 +44,7 @@ export class WorkspaceTransfers {
   readonly #context: TransferContext;
   readonly #view: WorkspaceView;
   readonly #shutdownSignal: AbortSignal;
+  readonly #expectsSessionSave: () => boolean;
   /** By workspace name. An entry remains until the watch shows its report, so that the transfer is not repeated. */
   readonly #transfers = new Map<string, Transfer>();
   readonly #withoutProcesses = new Set<string>();
@@ -51,7 +52,14 @@ export class WorkspaceTransfers {
   readonly #dueSaves = new Set<string>();
   #isAnnouncing = false;
 
-  constructor(context: TransferContext, view: WorkspaceView, shutdownSignal: AbortSignal) {
+  /** @param expectsSessionSave whether a session on this Pod is going to need the store */
+  constructor(
+    context: TransferContext,
+    view: WorkspaceView,
+    shutdownSignal: AbortSignal,
+    expectsSessionSave: () => boolean,
+  ) {
+    this.#expectsSessionSave = expectsSessionSave;
     this.#context = context;
     this.#view = view;
     this.#shutdownSignal = shutdownSignal;
@@ -71,10 +79,10 @@ export class WorkspaceTransfers {
         this.sync(name);
       });
     }
-    if (workspace !== undefined && expectsSave(workspace)) void this.#announceSaves();
+    if (workspace !== undefined && expectsSave(workspace)) void this.announceSaves();
     if (current !== undefined || workspace === undefined || request === undefined || this.#shutdownSignal.aborted)
       return;
-    if (this.#isSaving(workspace)) void this.#announceSaves();
+    if (this.#isSaving(workspace)) void this.announceSaves();
     if (this.#view.isReferenced(name)) return;
     const cancel = new AbortController();
     const done = this.#perform(workspace, request, AbortSignal.any([cancel.signal, this.#shutdownSignal]));
@@ -215,11 +223,12 @@ export class WorkspaceTransfers {
    * Keeps a marker in the store while saves are pending. The included store delays its shutdown while it sees a recent
    * marker.
    */
-  async #announceSaves(): Promise<void> {
+  async announceSaves(): Promise<void> {
     const { clock, logger, self, savedWorkspaces: store } = this.#context.deps;
     if (this.#isAnnouncing || store === undefined) return;
     this.#isAnnouncing = true;
-    while (!this.#shutdownSignal.aborted && this.#some((one) => this.#isSaving(one) || expectsSave(one))) {
+    const needsStore = () => this.#some((one) => this.#isSaving(one) || expectsSave(one)) || this.#expectsSessionSave();
+    while (!this.#shutdownSignal.aborted && needsStore()) {
       await store
         .put(`${self.podUid}.pending`, only(Buffer.from(self.pod)), { maxBytes: 256, signal: this.#shutdownSignal })
         .catch((error: unknown) => logger.debug("could not announce a save to the store", { error }));

@@ -181,7 +181,7 @@ export class SessionConnection {
     if (error instanceof SocketClosedError && rejections.includes(error.code)) return error;
     if (error instanceof StatusError) {
       if (error.code === 409) {
-        // While the Pod's agent restarts, the session is unreachable but has not ended.
+        // While the Pod's agent restarts or the session moves, the session is unreachable but has not ended.
         const reason = await this.#deps.getEndReason().catch(() => undefined);
         return reason === undefined ? undefined : new SessionEndedError(reason);
       }

@@ -1,5 +1,6 @@
-import type { Run } from "#api/kinds/run.ts";
+import type { Run, RunPhase } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
+import { isTerminal } from "#api/runs/spec.ts";
 import { sessionProtocol } from "#api/sessions/api.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 import type { Handle } from "#sdk/cluster/handle.ts";
@@ -63,7 +64,10 @@ async function connect(name: string, route: SessionRoute, signal: AbortSignal | 
     open: (signal) => route.openSocket(name, sessionProtocol, signal),
     async getEndReason() {
       const status = await route.status(name);
-      return acceptsConnections(status) ? undefined : describeStatus(name, status);
+      // In every other phase, the session is Ready or is moving to another Pod.
+      return status.phase === "Paused" || isTerminal(status.phase as RunPhase | undefined)
+        ? describeStatus(name, status)
+        : undefined;
     },
   });
   await connection.whenConnected(signal);

@@ -1,5 +1,19 @@
 import { expect } from "vitest";
+import { pods } from "#kube/builtin.ts";
 import type { Scenarios } from "../scenario.ts";
+
+export const scenarios: Scenarios = {
+  async "a session continues with its files when its Pod is deleted, and each command runs once"({ open, admin }) {
+    // The other scenarios need the shared Pod, whose Runtime does not save workspaces.
+    const session = await open({ isolation: "Pod", spec: { mode: { session: { pauseOnTimeout: true } } } });
+    await session.exec("echo call > calls");
+    const run = admin.run(session.name);
+    await admin.of(pods).delete({ name: (await run.get()).status?.assignedPod ?? "", namespace: admin.namespace });
+    let count = 1;
+    for (; (await run.get()).status?.attempt === 1; count++) await session.exec("echo call >> calls");
+    expect((await session.exec("cat calls")).stdout).toBe("call\n".repeat(count));
+  },
+};
 
 export const sessionScenarios: Scenarios = {
   async "a new session starts with the files of a snapshot, and does not affect the original"({

@@ -1,6 +1,6 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { RunEndpoint, RunSpec } from "#api/kinds/run.ts";
-import { batches, persistentWorkspaces, runs } from "#api/resources.ts";
+import { batches, persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import type { Retry } from "#api/runs/spec.ts";
 import { createInformers, startInformers } from "#controllers/informers.ts";
 import { createRunRecovery } from "#controllers/run-recovery/index.ts";
@@ -19,7 +19,7 @@ import { artifact } from "../samples/samples.ts";
 import { arranged, type Fixture, type Scenario } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace, Pool } from "./pool.ts";
-import { beginCommand } from "./session-client.ts";
+import { beginCommand, deleteSavingPod } from "./session-client.ts";
 import { until } from "./until.ts";
 
 const name = "subject";
@@ -255,6 +255,13 @@ function pauseEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   ];
 }
 
+/** Returns the events of a session that moves, and times out before it has its files again. */
+function moveEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
+  if (snapshot.value === "Ready") return [{ type: "MOVE", snapshot: artifact("files.tar", "snapshot-1"), now }];
+  const isRestoring = snapshot.value === "Running" && statusOf(snapshot).snapshot !== undefined;
+  return isRestoring ? [{ type: "FAIL", reason: "Timeout", message, retry: once, now }] : sessionEvents(snapshot);
+}
+
 const chunkMode = { task: { args: ["sleep"], chunk: { number: 0, attempt: 1, indexes: "0-1", timeSliceMs: 500 } } };
 
 function chunkEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
@@ -302,6 +309,7 @@ export const runArrangements = arranged<RunFixture, RunEvent>({
     scenario("a session", { timeout, mode: { session: {} } }, sessionEvents),
     scenario("a session that is paused", { mode: { session: {} } }, pauseEvents),
     scenario("a Run from a Git branch", fromBranch, fetchEvents),
+    scenario("a session that moves", { timeout, mode: { session: {} } }, moveEvents),
     scenario("a Run with dependencies", { install: { language: "python" } }, installEvents),
     scenario("a chunk of a Batch", { mode: chunkMode }, chunkEvents),
     scenario("a Run that asks for half a place", { resources: { requests: { runs: "500m" } } }, ({ value }) =>
@@ -323,6 +331,15 @@ export const runArrangements = arranged<RunFixture, RunEvent>({
       await fixture.setPaused(true);
       await fixture.until(() => fixture.gates.waiting("store.put") > 0);
       fixture.gates.fail("store.put", new ArtifactInvalidError(message));
+    },
+    async MOVE(fixture) {
+      fixture.gates.close("store.open");
+      await deleteSavingPod(fixture.agentFixture);
+      await fixture.until(async () => (await fixture.state()) === "Pending");
+      fixture.agentFixture.crash();
+      // The fixture's Pods declare no store, so the scheduler would not choose them.
+      const spec = { artifactStore: null, saveWorkspaces: null };
+      await fixture.agentFixture.client.of(runtimes).patch({ name: "bash", namespace }, { spec });
     },
     async RESUME(fixture) {
       await fixture.until(async () => (await fixture.state()) === "Paused");

@@ -1,6 +1,8 @@
 import { encodeMessage } from "#api/sessions/api.ts";
+import { pods } from "#kube/builtin.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { AgentFixture } from "#test/integration/support/agent-fixture.ts";
+import { namespace, Pool } from "./pool.ts";
 
 /** Sends a command to a Run's session from a client that then disconnects. */
 export function beginCommand({ agent }: AgentFixture, runUid: string): Service {
@@ -16,4 +18,13 @@ export function beginCommand({ agent }: AgentFixture, runUid: string): Service {
     close() {},
   });
   return service;
+}
+
+/** Makes the Runtime save workspaces, and deletes the agent's Pod with the default drain timeout. */
+export async function deleteSavingPod({ agent, client, identity }: AgentFixture): Promise<void> {
+  const pool = new Pool(client);
+  await pool.ensurePod(identity.name);
+  await pool.enableSaving();
+  await client.of(pods).delete({ name: identity.name, namespace }, { gracePeriodSeconds: 330 });
+  void agent?.drain(300_000);
 }

@@ -7,7 +7,7 @@ import { artifact } from "../samples/samples.ts";
 import { arranged, type Fixture, noAction } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace } from "./pool.ts";
-import { beginCommand } from "./session-client.ts";
+import { beginCommand, deleteSavingPod } from "./session-client.ts";
 import { until } from "./until.ts";
 
 const name = "subject";
@@ -56,8 +56,9 @@ class SessionFixture implements Fixture {
 
 const events: Readonly<Record<string, readonly SessionEvent[]>> = {
   Opening: [{ type: "ANNOUNCED" }],
-  Open: [{ type: "DRAIN", message }, { type: "EXPIRE", message }, { type: "PAUSE" }],
+  Open: [{ type: "DRAIN", message }, { type: "EXPIRE", message }, { type: "PAUSE" }, { type: "MOVE" }],
   Saving: [{ type: "SAVED", snapshot: artifact("files.tar", "snapshot-1") }, { type: "SAVE_FAILED" }],
+  Moving: [{ type: "SAVED", snapshot: artifact("files.tar", "snapshot-1") }, { type: "SAVE_FAILED" }],
   Draining: [{ type: "FINISHED" }],
 };
 
@@ -80,6 +81,10 @@ export const sessionArrangements = arranged<SessionFixture, SessionEvent>({
     async PAUSE({ gates, agentFixture }) {
       gates.close("store.put");
       await agentFixture.client.of(runs).patch({ name, namespace }, { spec: { paused: true } });
+    },
+    async MOVE({ gates, agentFixture }) {
+      gates.close("store.put");
+      await deleteSavingPod(agentFixture);
     },
     SAVED: (fixture) => fixture.gates.open("store.put"),
     async SAVE_FAILED(fixture) {

@@ -53,7 +53,7 @@ function afterFailure({ before, event }: Move): readonly string[] {
   const retry = field(event, "retry") as Retry;
   if (serving.includes(before.phase)) return [reason === "Timeout" ? "Timeout" : "Failed"];
   if (before.phase !== "Running") return ["Pending"];
-  if (has(before, "snapshot")) return ["Paused"];
+  if (has(before, "snapshot")) return [reason === "Timeout" && has(before, "moveTime") ? "Timeout" : "Paused"];
   const selected: unknown[] = [...retry.reasons, ...(retry.exitCodes ?? [])];
   const listed = selected.length === 0 || selected.includes(reason) || selected.includes(field(event, "exitCode"));
   if (listed && !final.includes(reason) && number(before.attempt) < retry.maxAttempts) return ["Pending"];
@@ -86,7 +86,7 @@ export const runOracle: Oracle = {
     },
     Ready: {
       SERVE: (before, event) => JSON.stringify(before.endpoint) !== JSON.stringify(field(event, "endpoint")),
-      ...always("FINALIZE", "PAUSE"),
+      ...always("FINALIZE", "PAUSE", "MOVE"),
       PAUSE_FAILED: (before, event) =>
         before.reason !== "PauseFailed" || before.observedGeneration !== field(event, "generation"),
       ...always("FAIL", "POD_LOST", "CANCEL"),
@@ -118,6 +118,7 @@ export const runOracle: Oracle = {
     INVALID: ["Failed"],
     RUNTIME_DELETED: ({ before }) => [has(before, "snapshot") ? "Paused" : "Failed"],
     PAUSE: ["Paused"],
+    MOVE: ["Pending"],
     PAUSE_FAILED: ["Ready"],
     RESUME: ["Pending"],
   },
@@ -184,10 +185,14 @@ function resultClaims({ after, event }: Move): Record<string, boolean> {
 }
 
 /** The claims about where a Run and its files are. */
-function podClaims({ before, after }: Move, placed: boolean): Record<string, boolean> {
+function podClaims({ before, after, event }: Move, placed: boolean): Record<string, boolean> {
   return {
     "a placed Run has its Pod and its UID": !placed || (has(after, "assignedPod") && has(after, "assignedPodUID")),
-    "a Pending Run has no Pod": after.phase !== "Pending" || (!has(after, "assignedPod") && !has(after, "startTime")),
+    "a Pending Run has no Pod, and has a start only if it is moving":
+      after.phase !== "Pending" || (!has(after, "assignedPod") && has(after, "startTime") === has(after, "moveTime")),
+    "a session moves with its files": event.type !== "MOVE" || (has(after, "snapshot") && has(after, "moveTime")),
+    "a move does not restart the timeout": !has(after, "moveTime") || after.startTime === before.startTime,
+    "a pause restarts the timeout": after.phase !== "Paused" || !(has(after, "startTime") || has(after, "moveTime")),
     "a Paused Run has saved files and no Pod":
       after.phase !== "Paused" ||
       (has(after, "snapshot") && !has(after, "assignedPod") && !has(after, "assignedPodUID")),

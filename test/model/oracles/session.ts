@@ -7,18 +7,21 @@ const orders: Readonly<Record<string, string>> = {
   Expired: "expire",
   Saving: "save",
   Saved: "pause",
+  Moving: "saveToMove",
+  Moved: "move",
 };
 
-const terminal = ["Drained", "Expired", "Saved"];
+const terminal = ["Drained", "Expired", "Saved", "Moved"];
 
 export const sessionOracle: Oracle = {
   terminal,
   handles: {
     // All other requests wait until clients can find the session.
     Opening: always("ANNOUNCED"),
-    Open: always("DRAIN", "EXPIRE", "PAUSE"),
+    Open: always("DRAIN", "EXPIRE", "PAUSE", "MOVE"),
     // A session does not expire while its files are being saved, because that would lose them.
     Saving: always("SAVED", "SAVE_FAILED"),
+    Moving: always("SAVED", "SAVE_FAILED"),
     // A draining session no longer expires, because the caller wants its results.
     Draining: always("FINISHED"),
   },
@@ -28,7 +31,8 @@ export const sessionOracle: Oracle = {
     FINISHED: ["Drained"],
     EXPIRE: ["Expired"],
     PAUSE: ["Saving"],
-    SAVED: ["Saved"],
+    MOVE: ["Moving"],
+    SAVED: ({ before }) => [before.phase === "Moving" ? "Moved" : "Saved"],
     SAVE_FAILED: ["Open"],
   },
   writersOf: () => ["agent"],

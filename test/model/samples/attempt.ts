@@ -18,7 +18,7 @@ export const attemptSamples: Samples<AttemptEvent> = {
     { type: "EXIT", exitCode: 0 },
     { type: "EXIT", exitCode: 137, message: "killed by SIGKILL" },
   ],
-  SAVED: [{ type: "SAVED", snapshot: artifact("files.tar", "snapshot-1") }],
+  SAVED: [false, true].map((isMove) => ({ type: "SAVED", snapshot: artifact("files.tar", "snapshot-1"), isMove })),
   COLLECTED: [
     { type: "COLLECTED", outputs: {}, artifacts: 0 },
     { type: "COLLECTED", outputs: { tests: "passed" }, artifacts: 2 },

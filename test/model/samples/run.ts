@@ -47,6 +47,7 @@ export const runSamples: Samples<RunEvent> = {
   ],
   FINALIZE: [{ type: "FINALIZE", message, now: at(65) }],
   PAUSE: [{ type: "PAUSE", snapshot: artifact("files.tar", "snapshot-1"), now: at(66) }],
+  MOVE: [{ type: "MOVE", snapshot: artifact("files.tar", "snapshot-2"), now: at(66) }],
   PAUSE_FAILED: [2, 3].map((generation) => ({ type: "PAUSE_FAILED", message, generation, now: at(66) })),
   RESUME: [3, 2].map((generation) => ({ type: "RESUME", generation, now: at(67) })),
   FAIL: [
@@ -95,7 +96,7 @@ export const runSamples: Samples<RunEvent> = {
 
 export const runWalk: Walk = {
   samples: runSamples,
-  minimumPaths: 77,
+  minimumPaths: 90,
   // A full history. The eleventh attempt evicts the first.
   starts: [
     restoreRun({
@@ -113,7 +114,8 @@ export const runWalk: Walk = {
     const { attempt, attempts, reason, message, nextAttemptTime, assignmentEpoch, endpoint: at } = context.status;
     const history = Math.min(attempts?.length ?? 0, 10);
     // A session can be resumed any number of times, and its past does not affect what happens to it.
-    if (context.status.snapshot !== undefined) return [value, reason, context.status.observedGeneration];
+    const { snapshot: saved, moveTime, observedGeneration } = context.status;
+    if (saved !== undefined) return [value, reason, observedGeneration, moveTime !== undefined];
     if (context.status.commit !== undefined && value === "Running") return [value, "fetched"];
     const counted = Math.min(attempt ?? 0, 3);
     return [value, counted, history, reason, message, nextAttemptTime, (assignmentEpoch ?? 0) > 0, at?.caBundle];

@@ -7,13 +7,14 @@ const sessionSamples: Samples<SessionEvent> = {
   DRAIN: [{ type: "DRAIN", message: "closed by its owner" }],
   FINISHED: [{ type: "FINISHED" }],
   PAUSE: [{ type: "PAUSE" }],
+  MOVE: [{ type: "MOVE" }],
   SAVED: [{ type: "SAVED", snapshot: artifact("files.tar", "snapshot-1") }],
   SAVE_FAILED: [{ type: "SAVE_FAILED" }],
   EXPIRE: [{ type: "EXPIRE", message: "nothing was asked of it for 1m" }],
 };
 
 export const sessionWalk: Walk = {
-  minimumPaths: 7,
+  minimumPaths: 10,
   samples: sessionSamples,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as SessionSnapshot;

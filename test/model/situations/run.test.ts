@@ -68,6 +68,11 @@ const scheduling: Record<string, Scheduling> = {
   "cancelled without a message": firstAttempt(
     decided(runOf(stop), { kind: "cancel" }, { type: "CANCEL", message: "cancelled before it was scheduled", now }),
   ),
+  "closed, which waits for the end of a move": (status) => {
+    const isMoving = status.moveTime !== undefined && status.snapshot !== undefined;
+    const run: Run = { ...runOf({ termination: { mode: "Drain", message } }), status: { ...status, phase: "Pending" } };
+    return decided(run, assign, assigned, ...(isMoving ? [] : [{ type: "CANCEL", message, now } as const]))(status);
+  },
   "invalid requests": decided(
     runOf(invalid),
     { kind: "invalid" },
@@ -177,6 +182,7 @@ const agentEvents = [
   "SERVE",
   "FINALIZE",
   "PAUSE",
+  "MOVE",
   "PAUSE_FAILED",
 ];
 

@@ -739,10 +739,10 @@ spec:
                                   minLength: 1
                                   maxLength: 253
                                 pauseOnDrain:
-                                  description: If true, the session is paused when its Pod starts to drain, instead of being lost with the Pod. The Runtime must have an artifact store.
+                                  description: If true, the session is paused when its Pod starts to drain, instead of moving to another Pod or being lost. The Runtime must have an artifact store.
                                   type: boolean
                                 pauseOnTimeout:
-                                  description: If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends.
+                                  description: If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends. The session also moves to another Pod if its Pod is deleted.
                                   type: boolean
                                 shared:
                                   description: Gives the session the environment variables and `$TMPDIR` that the tasks with `shared` in its workspace have. The output of its commands is not masked. Its background processes end with the session.

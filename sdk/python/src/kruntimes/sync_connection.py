@@ -156,22 +156,25 @@ class SessionConnection:
             try:
                 return self._api.socket(request, "v1.sessions.kruntimes.io")
             except (StatusError, TransportError) as error:
-                if isinstance(error, StatusError):
-                    self._raise_if_permanent(error)
+                if isinstance(error, StatusError) and self._is_moving(error):
+                    until = monotonic() + RECONNECT_SECONDS
                 if monotonic() > until:
                     raise TransportError(f"could not reach session {self._name}: {error}") from error
             sleep(pause)
             pause = min(2 * pause, 2)
         raise self._closed
 
-    def _raise_if_permanent(self, error: StatusError) -> None:
+    def _is_moving(self, error: StatusError) -> bool:
+        """Whether the session is on its way to another Pod. Raises if another connection does not help."""
         if error.code == 409:
             # While the agent of its Pod restarts, a session is unreachable but has not ended.
             now = get_run(self._api, "session", self._name)
             if now.done:
                 raise SessionEndedError(f"session {self._name} is {now.phase}: {now.message}")
-        elif error.code < 500 and error.code != 429:
+            return now.phase in ("Pending", "Scheduled", "Running")
+        if error.code < 500 and error.code != 429:
             raise error
+        return False
 
     def _serve(self, socket: Connection) -> None:
         try:
