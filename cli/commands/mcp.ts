@@ -36,15 +36,26 @@ export const addMcp: AddCommand = (parent, env, end) => {
       const { runtime = "bash", http, isolated, label: labels, session, openTimeout = mcpOpenTimeoutMs } = flags;
       await inCluster(flags, env, async (cluster) => {
         const { idleTimeoutSeconds, Sandbox } = await import("../mcp/sandbox.ts");
-        const { openSession, joinSession } = sessionClient(apiServerSessions(cluster));
+        const { openSession, resumeSession } = sessionClient(apiServerSessions(cluster));
         const openTimeoutSeconds = openTimeout / 1000;
-        const settings = { runtime, labels, leaseTimeoutSeconds, idleTimeoutSeconds, openTimeoutSeconds };
+        const settings = {
+          runtime,
+          labels,
+          leaseTimeoutSeconds,
+          idleTimeoutSeconds,
+          openTimeoutSeconds,
+          pauseOnDrain: flags.pauseOnDrain,
+        };
+        const resume: typeof resumeSession = (name, options) => resumeSession(name, { openTimeoutSeconds, ...options });
         const createSandbox = () =>
-          new Sandbox((options) =>
-            session === undefined
-              ? openSession({ isolation: isolated && "Pod", snapshot: flags.snapshot, ...settings, ...options })
-              : joinSession(session, { openTimeoutSeconds, ...options }),
-          );
+          new Sandbox({
+            open: (options) =>
+              session === undefined
+                ? openSession({ isolation: isolated && "Pod", snapshot: flags.snapshot, ...settings, ...options })
+                : resume(session, options),
+            resume,
+            joins: session !== undefined,
+          });
         if (http === undefined) {
           const { serveMcpStdio } = await import("../mcp/stdio.ts");
           return serveMcpStdio(createSandbox(), env);

@@ -10,6 +10,7 @@ export interface SandboxFlags extends OpenTimeoutFlags {
   readonly isolated?: true;
   readonly label?: Readonly<Record<string, string>>;
   readonly snapshot?: string;
+  readonly pauseOnDrain?: true;
   readonly session?: string;
 }
 
@@ -19,10 +20,13 @@ export const withSandboxOptions = (command: Command): Command =>
     .option("--isolated", "use a fresh Pod for each sandbox, and delete it afterwards")
     .option("--label <key=value>", "set a label on the session of each sandbox (repeatable)", pairs)
     .option("--snapshot <name>", "start each sandbox with the files of this snapshot")
+    .option("--pause-on-drain", "pause a sandbox when its Pod drains; the next tool call resumes it")
     .option("--session <name>", "use this existing session for all clients, and leave it open afterwards");
 
 export function checkSandboxFlags(flags: SandboxFlags): void {
-  const other = (["runtime", "isolated", "label", "snapshot"] as const).find((name) => flags[name] !== undefined);
+  const other = flags.pauseOnDrain
+    ? "pause-on-drain"
+    : (["runtime", "isolated", "label", "snapshot"] as const).find((name) => flags[name] !== undefined);
   if (flags.session === undefined || other === undefined) return;
   throw new CliError(`--${other} cannot be combined with --session`, {
     advice: `Pass --${other} when you start the session.`,
@@ -35,6 +39,7 @@ export function sandboxArguments({
   isolated,
   label = {},
   snapshot,
+  pauseOnDrain,
   session,
   openTimeout,
 }: SandboxFlags): string[] {
@@ -42,6 +47,7 @@ export function sandboxArguments({
     ...(session === undefined ? ["--runtime", runtime] : ["--session", session]),
     ...(isolated ? ["--isolated"] : []),
     ...(snapshot === undefined ? [] : ["--snapshot", snapshot]),
+    ...(pauseOnDrain ? ["--pause-on-drain"] : []),
     ...Object.entries(label).flatMap(([key, value]) => ["--label", `${key}=${value}`]),
     ...(openTimeout === undefined ? [] : ["--open-timeout", formatDuration(openTimeout)]),
   ];

@@ -12,7 +12,8 @@ import { serveMcpHttp } from "#cli/mcp/http.ts";
 import { maxImageBytes } from "#cli/mcp/read-file.ts";
 import { idleTimeoutSeconds, Sandbox } from "#cli/mcp/sandbox.ts";
 import { createClient } from "#kube/client.ts";
-import { openSession } from "#sdk/sessions/open.ts";
+import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
+import { sessionClient } from "#sdk/sessions/client.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
@@ -97,7 +98,8 @@ test("a client of the current revision starts krt from the printed configuration
 
 async function overHttp() {
   const context = { client: createClient(cluster.transport), namespace, clock: systemClock, random: systemRandom };
-  const createSandbox = () => new Sandbox((options) => openSession({ runtime: "bash", ...options }, context));
+  const { openSession, resumeSession: resume } = sessionClient(apiServerSessions(context));
+  const createSandbox = () => new Sandbox({ open: (options) => openSession({ runtime: "bash", ...options }), resume });
   const clock = new VirtualClock();
   const server = await serveMcpHttp({
     version: "1",
