@@ -1,10 +1,11 @@
 /** Sizes the current ReplicaSet of a Runtime that has `spec.autoscaling`. */
 
 import { settleMs } from "#api/runtimes/retirement.ts";
-import { hasDiskPressure, isReady, spaceOf } from "#controllers/pods.ts";
+import { isReady, spaceOf } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
-import { concat, pack, plainRequest, type Request } from "./demand.ts";
+import { isBusy, loadOf, podsToVacate, spareOf } from "./consolidation.ts";
+import { concat, pack } from "./demand.ts";
 import { afterGivingWay } from "./giving-way.ts";
 import { type IdleTimers, idleTimers } from "./idle-timers.ts";
 import {
@@ -28,7 +29,6 @@ export interface ScalePlan extends Plan {
   readonly idleSince: IdleSince;
 }
 
-const isBusy = (poolPod: ScaledPod) => poolPod.runs.length > 0 || poolPod.hasLiveWorkspace;
 const isDraining = (poolPod: ScaledPod) => drainingSince(poolPod) !== undefined;
 
 /**
@@ -54,13 +54,15 @@ const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
  * - A6: In a pool that shares the cluster, do not wait for the idle timeout if a Pod has no node or is in the way of other work.
  * - A7: To give way, lower the maximum for as long as other work needs it (see `giving-way.ts`).
+ * - A8: Drain a Pod that has only replicas of Functions, if they have fitted on other Pods for the idle timeout.
  */
 export function autoscale(observed: ObservedScaling, time: ReconcileTime): ScalePlan {
   const { policy, current, sharing } = observed;
   const activePods = (current?.pods ?? []).filter((poolPod) => !isInactive(poolPod)).sort(fullestFirst);
   const remaining = afterGivingWay(observed, activePods);
   const kept = remaining?.pods ?? activePods.slice(0, policy.maxReplicas);
-  const { needed, missing, lacksReplicas } = demandOf(observed, kept, remaining?.limit);
+  const vacated = podsToVacate(observed, kept);
+  const { needed, missing, lacksReplicas } = demandOf(observed, kept, vacated, remaining?.limit);
   const wanted = activePods.length + missing;
   const sizes = { wanted, lacksReplicas };
   if (current === undefined) {
@@ -75,7 +77,7 @@ export function autoscale(observed: ObservedScaling, time: ReconcileTime): Scale
   }
 
   const timers = idleTimers(observed, time);
-  const { changes, leaving, settledAt } = planMarks(activePods, new Set(kept), needed, timers);
+  const { changes, leaving, draining, settledAt } = planMarks(activePods, new Set(kept), needed, timers);
 
   const hasSurplus = wanted < specReplicas && timers.hasSurplusExpired(specReplicas);
   // Jobs keep arriving at a pool that gives way. As in a rollout, the marks settle instead.
@@ -92,7 +94,7 @@ export function autoscale(observed: ObservedScaling, time: ReconcileTime): Scale
   }
   return {
     changes,
-    replicas: kept.filter((poolPod) => !leaving.has(poolPod)).length + missing,
+    replicas: kept.filter((poolPod) => !leaving.has(poolPod) && !draining.has(poolPod)).length + missing,
     ...sizes,
     idleSince: timers.idleSince,
   };
@@ -103,6 +105,8 @@ interface Marking {
   /** The Pods that are marked for removal, and the time at which all of their marks have settled. */
   readonly leaving: ReadonlySet<ScaledPod>;
   readonly settledAt: number;
+  /** The Pods that are removed when their work has ended or moved. */
+  readonly draining: ReadonlySet<ScaledPod>;
 }
 
 /** @param kept the Pods within the maximum */
@@ -114,6 +118,7 @@ function planMarks(
 ): Marking {
   const changes: PoolChange[] = [];
   const leaving = new Set<ScaledPod>();
+  const draining = new Set<ScaledPod>();
   let settledAt = 0;
   for (const poolPod of activePods) {
     const { pod } = poolPod;
@@ -123,11 +128,14 @@ function planMarks(
       leaving.add(poolPod);
       if (!isLeaving(poolPod) || !isDraining(poolPod)) changes.push({ kind: "retire", pod });
       else settledAt = Math.max(settledAt, timers.markedAt(poolPod) + settleMs);
-    } else if (isLeaving(poolPod) || (isDraining(poolPod) && !isExcess)) changes.push({ kind: "undrain", pod });
-    else if (isExcess && !isDraining(poolPod)) changes.push({ kind: "drain", pod });
+    } else if (isLeaving(poolPod)) changes.push({ kind: "undrain", pod });
+    else if (isExcess || (isUnwanted && poolPod.hasOnlyReplicas)) {
+      draining.add(poolPod);
+      if (!isDraining(poolPod)) changes.push({ kind: "drain", pod });
+    } else if (isDraining(poolPod)) changes.push({ kind: "undrain", pod });
   }
 
-  return { changes, leaving, settledAt };
+  return { changes, leaving, draining, settledAt };
 }
 
 interface PodDemand {
@@ -138,27 +146,31 @@ interface PodDemand {
   readonly lacksReplicas: boolean;
 }
 
-/** @param limit replaces the maximum while the pool gives way */
-function demandOf(observed: ObservedScaling, pods: readonly ScaledPod[], limit: number | undefined): PodDemand {
+/**
+ * @param vacated the Pods that count as empty, and that are used last
+ * @param limit replaces the maximum while the pool gives way
+ */
+function demandOf(
+  observed: ObservedScaling,
+  kept: readonly ScaledPod[],
+  vacated: readonly ScaledPod[],
+  limit: number | undefined,
+): PodDemand {
   const { sharing } = observed;
-  const { minReplicas, spareSlots } = observed.policy;
+  const { minReplicas } = observed.policy;
+  const staying = kept.filter((poolPod) => !vacated.includes(poolPod));
+  const pods = [...staying, ...vacated];
   const maxReplicas = limit ?? observed.policy.maxReplicas;
-  const spare = Array<Request>(spareSlots).fill(plainRequest({ runs: 1 }));
   const counts = pack(
-    // The free slots of a Pod with a full disk are unusable. If that Pod is idle, it recovers or is replaced.
-    pods.map((poolPod) => [
-      ...poolPod.runs,
-      ...(poolPod.booked ?? []),
-      ...(poolPod.isTaken || (hasDiskPressure(poolPod.pod) && isBusy(poolPod))
-        ? [plainRequest(observed.capacity)]
-        : []),
-    ]),
-    concat(observed.waiting, spare),
+    [...staying.map((poolPod) => loadOf(poolPod, observed)), ...vacated.map(() => [])],
+    concat(observed.waiting, spareOf(observed)),
     observed.capacity,
     maxReplicas,
     pods.map(({ pod }) => spaceOf(pod)),
   );
-  const needed = new Set(pods.filter((poolPod, index) => isBusy(poolPod) || (counts[index] ?? 0) > 0));
+  const needed = new Set(
+    pods.filter((poolPod, index) => (index < staying.length && isBusy(poolPod)) || (counts[index] ?? 0) > 0),
+  );
   const growthLimit = Math.max(pods.length, sharing?.growthLimit ?? Number.POSITIVE_INFINITY);
   const added = Math.min(counts.length, growthLimit) - pods.length;
 

@@ -31,6 +31,8 @@ export interface ScaledPod extends PoolPod {
   readonly isTaken?: boolean;
   /** Whether the Pod has a session, a function or a user's workspace, which a drain would disturb. */
   readonly isPinned?: boolean;
+  /** Whether the Pod has Runs, and all of them are replicas of Functions. */
+  readonly hasOnlyReplicas?: boolean;
   /** When each of the Pod's running Runs started. */
   readonly startTimes?: readonly number[];
 }

@@ -4,6 +4,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
+import { functions } from "#api/resources.ts";
 import { largestOf, type Size, sizeFor, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
 import { sizingOf } from "#api/runtimes/spec.ts";
 import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
@@ -38,6 +39,9 @@ const isUnassigned = ({ status }: Run) => status?.assignedPodUID === undefined;
 /** The cache omits the mode of a function, but a function is `Ready` as soon as it has started. */
 const isTask = ({ spec, status }: Run) =>
   spec.mode?.session === undefined && (status?.phase === "Scheduled" || status?.phase === "Running");
+
+const isReplica = ({ metadata }: Run) =>
+  metadata.ownerReferences?.some(({ kind, controller }) => controller && kind === functions.kind) ?? false;
 
 export function poolUsage(informers: Informers) {
   const backlogs = new Backlogs();
@@ -148,6 +152,7 @@ export function poolUsage(informers: Informers) {
       get isPinned() {
         return !runs.every(isTask) || hasWorkspace((workspace) => isBound(workspace) && !isOfJob(workspace));
       },
+      hasOnlyReplicas: runs.length > 0 && runs.every(isReplica),
       get startTimes() {
         return runs.flatMap(({ status }) =>
           status?.phase === "Scheduled" ? [] : (parseTime(status?.startTime) ?? []),

@@ -59,6 +59,28 @@ test("replicas are on different Pods, even if the Runtime packs its Runs", async
   expect(fn.condition("Available")?.status).toBe("True");
 });
 
+test.each([
+  ["one Pod if they fit there", 3, 0, 1],
+  ["one Pod if they fill it", 4, 0, 1],
+  ["two Pods if they do not fit on one", 5, 0, 2],
+  ["two Pods if the spare slots need the second", 3, 2, 2],
+])("after a burst, the replicas keep %s, and stay ready meanwhile", async (_, replicas, spareSlots, podCount) => {
+  const autoscaling = { maxReplicas: 6, spareSlots, idleTimeout: "30s" };
+  using fn = await deployed({ replicas: 1 }, { replicas: 1, autoscaling, capacity: { resources: { runs: 4 } } });
+  for (let count = 0; count < 20; count++) await fn.submit(10_000);
+  await fn.elapse(20_000);
+  await fn.change({ replicas });
+  await fn.elapse(5000);
+  expect(fn.podNames().size).toBe(replicas);
+
+  fn.counts.splice(0, Number.POSITIVE_INFINITY, replicas);
+  await fn.elapse(120_000);
+  expect([fn.pods().length, Math.min(...fn.counts)]).toEqual([podCount, replicas]);
+  const created = fn.status()?.createdReplicas;
+  await fn.elapse(120_000);
+  expect(fn.status()?.createdReplicas).toBe(created);
+});
+
 test("a rollout retires each old replica only after a new one has loaded", async () => {
   using fn = await deployed();
   await fn.change({ template: working("two") });

@@ -1,0 +1,55 @@
+/**
+ * Chooses the Pods that only Functions keep. Their replicas spread over the Pods of a burst, and never end. A drain
+ * makes each Function start a replica on another Pod before it retires the old one, so no call fails.
+ */
+import { hasDiskPressure } from "#controllers/pods.ts";
+import { concat, pack, plainRequest, type Request } from "./demand.ts";
+import { acceptsWork, drainingSince } from "./observe.ts";
+import type { ObservedScaling, ScaledPod } from "./observed-scaling.ts";
+
+/** Limits the replicas that restart together, and the cost of one pass. */
+const maxVacated = 8;
+
+export const isBusy = (poolPod: ScaledPod): boolean => poolPod.runs.length > 0 || poolPod.hasLiveWorkspace;
+
+/**
+ * Returns what uses the Pod's capacity. The free slots of a Pod with a full disk are unusable. If that Pod is idle, it
+ * recovers or is replaced.
+ */
+export function loadOf(poolPod: ScaledPod, { capacity }: ObservedScaling): Request[] {
+  const isFull = poolPod.isTaken || (hasDiskPressure(poolPod.pod) && isBusy(poolPod));
+  return [...poolPod.runs, ...(poolPod.booked ?? []), ...(isFull ? [plainRequest(capacity)] : [])];
+}
+
+export const spareOf = ({ policy }: ObservedScaling): Request[] =>
+  Array<Request>(policy.spareSlots).fill(plainRequest({ runs: 1 }));
+
+const canVacate = (poolPod: ScaledPod): boolean =>
+  poolPod.hasOnlyReplicas === true &&
+  !poolPod.hasLiveWorkspace &&
+  poolPod.runs.every(({ affinity }) => affinity.required.length === 0);
+
+/**
+ * Returns the Pods whose replicas fit on the other busy Pods, along with the waiting Runs and the spare slots.
+ *
+ * @param pods from the fullest to the emptiest
+ */
+export function podsToVacate(observed: ObservedScaling, pods: readonly ScaledPod[]): ScaledPod[] {
+  const candidates = pods.filter(canVacate).reverse();
+  // The replacements of these replicas exist already. Counting both would cancel the drain halfway.
+  const draining = candidates.filter((poolPod) => drainingSince(poolPod) !== undefined);
+  if (draining.length > 0 || candidates.length === 0) return draining;
+
+  const targets = pods.filter((poolPod) => isBusy(poolPod) && acceptsWork(poolPod));
+  let vacated: ScaledPod[] = [];
+  for (const candidate of candidates.slice(0, maxVacated)) {
+    const leaving = [...vacated, candidate];
+    const staying = targets.filter((poolPod) => !leaving.includes(poolPod));
+    if (staying.length < Math.max(1, observed.policy.minReplicas)) break;
+    const work = concat(...leaving.map(({ runs }) => runs), observed.waiting, spareOf(observed));
+    const loads = staying.map((poolPod) => loadOf(poolPod, observed));
+    if (pack(loads, work, observed.capacity, staying.length + 1).length > staying.length) break;
+    vacated = leaving;
+  }
+  return vacated;
+}
