@@ -1,7 +1,8 @@
 import type { Column } from "./rules.ts";
+import { sessionMaintenance } from "./session-maintenance.ts";
 
 export const sessions: Column = {
-  maintenance: "pending",
+  maintenance: sessionMaintenance,
   limits: "pending",
   failure: "pending",
   logs: "pending",
