@@ -106,6 +106,12 @@ export const suites: Readonly<Record<string, Suite>> = {
   ...clusterSuite("clients", "{sdk,gateway,extension-api,lib/serving,test/clients}/**"),
   ...clusterSuite("functions", "**/{function,functions}/**", "runtime/agent/{drain.ts,services/**}"),
   ...clusterSuite(
+    "add-ons",
+    ...draining,
+    "{gateway/e2b,controllers/function,controllers/batch}/**",
+    "runtime/agent/{sessions,services,storage}/**",
+  ),
+  ...clusterSuite(
     "webhooks",
     "{gateway/webhooks,runtime/agent/identity,workflows/webhooks}/**",
     "docs/tasks/{alert-runbook,gitea-build}.md",

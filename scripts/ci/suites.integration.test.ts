@@ -28,6 +28,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   gvisor: ["runtime/executor/process.ts", "test/cluster/gvisor.sh"],
   clients: ["sdk/python/src/kruntimes/aio.py", "sdk/typescript/client.ts", "test/clients/scenario.ts"],
   functions: ["controllers/function/plan.ts", "lib/serving/functions/router.ts", "runtime/agent/drain.ts"],
+  "add-ons": ["runtime/agent/sessions/pause.ts", "gateway/e2b/router.ts", "test/e2b/steady.mjs"],
   webhooks: ["gateway/webhooks/main.ts", "workflows/webhooks/decision.ts"],
   archive: ["lib/archive/postgres.ts", "docs/concepts/archive.md", "examples/revenue/workflow.yaml"],
   upgrade: [

@@ -19,6 +19,7 @@ export interface FailedCall {
 /** Calls a function continuously on persistent connections. It never retries, so every failure is visible. */
 export class CallLoad implements AsyncDisposable {
   readonly failures: FailedCall[] = [];
+  succeeded = 0;
   /** The latest successful response of each caller since {@link forget}. */
   readonly #latest: (string | undefined)[];
   readonly #callers: Promise<void>[];
@@ -53,6 +54,7 @@ export class CallLoad implements AsyncDisposable {
         const text = await body.text();
         if (statusCode !== 200) throw new Error(`${statusCode} ${text}`);
         this.#latest[caller] = text;
+        this.succeeded++;
       } catch (error) {
         this.failures.push({ caller, origin, time: new Date().toISOString(), error: String(error) });
       }
