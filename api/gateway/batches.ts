@@ -34,6 +34,16 @@ export const ResultsPage = Type.Object({
 });
 export type ResultsPage = Infer<typeof ResultsPage>;
 
+export const ItemFile = Model("ItemFile", "A file that an item of a Batch has created or changed.", {
+  path: Text("The path in the item's working directory, with `/` as the separator."),
+  sizeBytes: Count("The size in bytes."),
+  digest: Text("The SHA-256 digest of the content."),
+  executable: Type.Optional(Type.Boolean({ description: "Whether the file is executable.", default: false })),
+  segment: Count("The stored segment that has the content."),
+  offset: Count("The position of the content in the segment."),
+});
+export type ItemFile = Infer<typeof ItemFile>;
+
 export const ItemError = Model("ItemError", "Why an item of a Batch failed.", {
   reason: Enum(
     [
@@ -51,18 +61,11 @@ export const ItemError = Model("ItemError", "Why an item of a Batch failed.", {
   ),
   message: Text("A human-readable explanation."),
   item: Type.Optional(Text("The first 256 characters of the item.")),
+  files: Type.Optional(
+    Type.Array(ItemFile, { description: "The files that the item's last attempt left. They may be incomplete." }),
+  ),
 });
 export type ItemError = Infer<typeof ItemError>;
-
-export const ItemFile = Model("ItemFile", "A file that an item of a Batch has created or changed.", {
-  path: Text("The path in the item's working directory, with `/` as the separator."),
-  sizeBytes: Count("The size in bytes."),
-  digest: Text("The SHA-256 digest of the content."),
-  executable: Type.Optional(Type.Boolean({ description: "Whether the file is executable.", default: false })),
-  segment: Count("The stored segment that has the content."),
-  offset: Count("The position of the content in the segment."),
-});
-export type ItemFile = Infer<typeof ItemFile>;
 
 export const ItemResult = Model("ItemResult", "The result of one item of a Batch.", {
   index: Count("The position of the item, starting at 0."),
@@ -88,7 +91,7 @@ export const ItemResult = Model("ItemResult", "The result of one item of a Batch
     }),
   ),
   input: Type.Optional(Text("The path of the item's input file, if the items are files.")),
-  files: Type.Optional(Type.Array(ItemFile, { description: "The files that were kept, if there are any." })),
+  files: Type.Optional(Type.Array(ItemFile, { description: "The files that were kept, if the item succeeded." })),
 });
 export type ItemResult = Infer<typeof ItemResult>;
 

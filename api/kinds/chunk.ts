@@ -91,7 +91,7 @@ export const itemSettings = {
   keepFiles: Type.Optional(
     Type.Boolean({
       description:
-        "If true, each item runs in a separate working directory. If the item succeeds, the files that it has created or changed there are stored with its result.",
+        "If true, each item runs in a separate working directory. The files that it has created or changed there are stored with its result.",
     }),
   ),
 };

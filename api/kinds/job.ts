@@ -272,7 +272,7 @@ const JobBatch = Type.Object(
     artifacts: Type.Optional(
       Type.Boolean({
         description:
-          "If true, each item runs in a separate working directory, and the job has two artifacts: `results.jsonl` has the result of each item, and `files` has the files that the items created or changed.",
+          "If true, each item runs in a separate working directory, and the job has two artifacts: `results.jsonl` has the result of each item, and `files` has the files that the successful items created or changed.",
       }),
     ),
     completions: Type.Optional(

@@ -63,6 +63,10 @@ export const agentVersions = {
   workspaceSessions: 9,
   /** Reports `status.commit`, which keeps the replicas of a Function and the chunks of a Batch on one commit. */
   reportedCommits: 9,
+  /** Keeps the files of failed items and copies of linked files, and reads the files of items from a combined archive. */
+  itemFiles: 9,
+  /** Adds `items.allowEmpty`, and reports the commit of a Batch. */
+  batchSources: 9,
   current: 9,
 } as const;
 
@@ -111,6 +115,7 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
     return agentVersions.installations;
   if (isAnySet(handler, task?.chunk) && isMovable(source)) return agentVersions.reportedCommits;
   if (task?.compareInputs) return agentVersions.comparisons;
+  if (task?.chunk?.keepFiles) return agentVersions.itemFiles;
   if (initialInputOf(spec) !== undefined) return agentVersions.initialFiles;
   if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;
   if (task?.storeSource !== undefined) return agentVersions.gitSources;

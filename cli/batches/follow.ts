@@ -51,7 +51,7 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
     const result = JSON.parse(line) as ItemResult;
     const { index, stdout = "", stderr = "", value } = result;
     if (result.error !== undefined) failures.push(result);
-    files += result.files?.length ?? 0;
+    files += (result.files ?? result.error?.files)?.length ?? 0;
     hasOutput ||= stdout !== "" || (value ?? null) !== null;
     if (json) {
       print(out, `${line}\n`);

@@ -121,6 +121,8 @@ export function addBatchRoutes(
         page = await requestFromStore<ResultsPage>({ client, clock, namespace }, spec.runtime, read);
         for (const line of page.results.split("\n").filter(Boolean)) {
           const { stdout: _stdout, outputs: _outputs, stderr = "", ...result } = JSON.parse(line) as ItemResult;
+          // The list of an item's files can have megabytes.
+          delete result.error?.files;
           failures.push({ ...result, stderr: stderr.slice(-maxOutputLength) });
         }
       }

@@ -54,7 +54,9 @@ export async function relayResults(
   const store = batch.status?.ledger?.segments ? batch.status.ledger.store : undefined;
   const isEarly = query.wait === "true" && awaitsResults(batch);
   const body = Promise.resolve(isEarly ? withFirstResults(deps, batch) : batch).then((last) => requestOf(last, query));
-  const agentVersion = query.files === undefined ? undefined : agentVersions.batchFiles;
+  // The sweep removes the first copy of files that were combined, and older agents cannot read the other copy.
+  const filesVersion = batch.status?.ledger?.artifacts ? agentVersions.itemFiles : agentVersions.batchFiles;
+  const agentVersion = query.files === undefined ? undefined : filesVersion;
   const readFrom = (store: string | undefined) =>
     callStoreAgent<ResultsPage>(deps, runtime, {
       path: agentResultsPath,

@@ -1,9 +1,31 @@
 import { type Files, isFilesError } from "#files/port.ts";
-import { EntryBudget, walkArtifact } from "#runtime/artifacts/walk.ts";
+import { EntryBudget, type TreeEntry, walkArtifact } from "#runtime/artifacts/walk.ts";
 import type { ArtifactLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
 const maxNamedLinks = 50;
+
+/** Collects the log lines for the replaced links of one directory. */
+export class ReplacedLinks {
+  readonly #label: string;
+  readonly #lines: string[] = [];
+  #count = 0;
+
+  constructor(label: string) {
+    this.#label = label;
+  }
+
+  /** Ignores an entry that is not a replaced link. */
+  add({ isReplacedLink, path, source }: TreeEntry): void {
+    if (!isReplacedLink || ++this.#count > maxNamedLinks) return;
+    this.#lines.push(`${this.#label}: the symbolic link "${path}" is stored as a copy of "${source}"`);
+  }
+
+  lines(): string[] {
+    const more = this.#count - maxNamedLinks;
+    return more > 0 ? [...this.#lines, `${this.#label}: ${more} more symbolic links are stored as copies`] : this.#lines;
+  }
+}
 
 /**
  * Returns log lines that name the symbolic links which are stored as copies, because a copied script can lose its
@@ -21,15 +43,9 @@ export async function describeReplacedLinks(
 
   async function describe(name: string): Promise<string[]> {
     const label = `artifact ${JSON.stringify(name)}`;
-    const lines: string[] = [];
-    let count = 0;
-    for await (const entry of walkArtifact(files, `${directory}/${name}`, limits.tree, label, budget)) {
-      if (!entry.isReplacedLink || ++count > maxNamedLinks) continue;
-      lines.push(`${label}: the symbolic link "${entry.path}" is stored as a copy of "${entry.source}"`);
-    }
-    if (count > maxNamedLinks)
-      lines.push(`${label}: ${count - maxNamedLinks} more symbolic links are stored as copies`);
-    return lines;
+    const links = new ReplacedLinks(label);
+    for await (const entry of walkArtifact(files, `${directory}/${name}`, limits.tree, label, budget)) links.add(entry);
+    return links.lines();
   }
 
   const lines: string[] = [];

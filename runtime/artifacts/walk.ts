@@ -24,6 +24,8 @@ export interface TreeEntry {
 interface WalkRules extends TreeLimits {
   /** Whether a symbolic link that stays inside the directory is yielded as its target. `allowsLinks` takes precedence. */
   readonly replacesLinks?: true;
+  /** If set, an entry that cannot be stored is reported here and skipped. Exceeding a limit still ends the walk. */
+  readonly onInvalid?: (error: ArtifactInvalidError) => void;
 }
 
 export const smallFiles = {
@@ -91,46 +93,55 @@ export async function* walkTree(
     levels.push({ opened, entries: opened.read()[Symbol.asyncIterator](), below, source });
     budget.take(opened.count, label);
   };
+  async function examine(level: Level, entry: Entry): Promise<TreeEntry> {
+    const path = `${level.below}${entry.name}`;
+    const isLink = entry.kind === "Symlink" && entry.validName;
+    const target =
+      isLink && limits.allowsLinks
+        ? await mapArtifactErrors(label, () => files.readLink(`${directory}/${path}`))
+        : undefined;
+    const entryLabel = `${label}: "${path}"`;
+    const listed = { path: `${level.source}${entry.name}`, info: entry };
+    const isReplacedLink = isLink && !target && limits.replacesLinks === true;
+    const { path: source, info } = isReplacedLink
+      ? await resolveLink(files, directory, listed.path, entryLabel)
+      : listed;
+    if (isReplacedLink && levels.some((parent) => isInside({ path: `./${parent.source}`, directory: `./${source}` }))) {
+      throw new ArtifactInvalidError(
+        `${entryLabel} is a symbolic link to a directory that contains it; remove the link`,
+      );
+    }
+    const type = target ? "SymbolicLink" : plainKind({ ...entry, ...info }, entryLabel);
+    const violation = checkRelativePath(path);
+    if (violation !== undefined) {
+      throw new ArtifactInvalidError(`${label}: ${violation.message}; ${violation.advice}`);
+    }
+    return { path, type, target, source, isReplacedLink, info };
+  }
   let bytes = 0;
   try {
     await enter("", "");
     for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
-      const { entries, below, opened } = level;
+      const { entries, opened } = level;
       const next = await mapArtifactErrors(label, () => entries.next());
       if (next.done) {
         levels.pop();
         await opened.close();
         continue;
       }
-      const path = `${below}${next.value.name}`;
-      const isLink = next.value.kind === "Symlink" && next.value.validName;
-      const target =
-        isLink && limits.allowsLinks
-          ? await mapArtifactErrors(label, () => files.readLink(`${directory}/${path}`))
-          : undefined;
-      const entryLabel = `${label}: "${path}"`;
-      const listed = { path: `${level.source}${next.value.name}`, info: next.value };
-      const isReplacedLink = isLink && !target && limits.replacesLinks === true;
-      const { path: source, info } = isReplacedLink
-        ? await resolveLink(files, directory, listed.path, entryLabel)
-        : listed;
-      if (
-        isReplacedLink &&
-        levels.some((parent) => isInside({ path: `./${parent.source}`, directory: `./${source}` }))
-      ) {
-        throw new ArtifactInvalidError(
-          `${entryLabel} is a symbolic link to a directory that contains it; remove the link`,
-        );
+      let entry: TreeEntry;
+      try {
+        entry = await examine(level, next.value);
+      } catch (error) {
+        if (!(error instanceof ArtifactInvalidError) || limits.onInvalid === undefined) throw error;
+        limits.onInvalid(error);
+        continue;
       }
-      const type = target ? "SymbolicLink" : plainKind({ ...next.value, ...info }, entryLabel);
-      const violation = checkRelativePath(path);
-      if (violation !== undefined) {
-        throw new ArtifactInvalidError(`${label}: ${violation.message}; ${violation.advice}`);
-      }
+      const { path, type, source, info } = entry;
       if (type === "File") bytes += info.sizeBytes;
       if (bytes > limits.bytes)
         throw new ArtifactInvalidError(`${label} contains more than ${showBytes(limits.bytes)}`);
-      yield { path, type, target, source, isReplacedLink, info };
+      yield entry;
       if (type === "Directory") await enter(`${path}/`, `${source}/`);
     }
   } finally {

@@ -25,6 +25,8 @@ export interface ErrorExample {
   readonly message: string;
   /** The end of the item's standard error. */
   readonly stderr: string;
+  /** The number of files that the item left, if there are any. */
+  readonly files?: number;
 }
 
 export interface ErrorGroup {
@@ -78,7 +80,7 @@ export class ErrorGrouper {
   add(result: ItemResult): void {
     if (result.error === undefined) return;
     this.#count++;
-    const { reason, item = "" } = result.error;
+    const { reason, item = "", files } = result.error;
     const fullMessage = messageOf(result).trim();
     const key = `${reason} ${patternOf(fullMessage, item).slice(0, maxMessageLength)}`;
     const message = cut(fullMessage.replace(/\s+/g, " "), maxMessageLength);
@@ -88,7 +90,7 @@ export class ErrorGrouper {
     if (group === undefined || ++group.count > maxExamples) return;
     // A slice would keep the whole output in memory, and a clone does not.
     const stderr = structuredClone(result.stderr?.slice(-maxOutputLength) ?? "");
-    group.examples.push({ index: result.index, item, message, stderr });
+    group.examples.push({ index: result.index, item, message, stderr, ...(files && { files: files.length }) });
   }
 
   /** @param failed the number of failed items, if only some of them were added */

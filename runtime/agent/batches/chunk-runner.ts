@@ -23,7 +23,7 @@ export interface ChunkContext extends Omit<WorkerContext, "onReady" | "onItem"> 
   killLeftovers(): Promise<unknown>;
 }
 
-interface SucceededItem {
+interface FinishedItem {
   readonly item: Item;
   readonly end: ItemEnd;
   readonly attempts: number;
@@ -53,8 +53,8 @@ export class ChunkRunner {
   /** Set by a checkpoint. All other items may already be in another chunk. */
   #held: ReadonlySet<number> | undefined;
   #unsaved = new ResultBuffer();
-  /** The items that have succeeded, and whose results are complete only when their files are stored. */
-  #awaitingFiles: SucceededItem[] = [];
+  /** The items whose results are complete only when their files are stored. */
+  #awaitingFiles: FinishedItem[] = [];
   /** The size of all results that are not stored yet. */
   #unsavedBytes = 0;
   /** Whether the chunk has so many results or files that the remaining retries must return to the Batch. */
@@ -143,7 +143,8 @@ export class ChunkRunner {
     const attempts = this.#round + 1;
     this.#hasResult = true;
     const line = store === undefined ? "" : resultLine(item, end, attempts, masking);
-    if (spec.keepFiles && end.error === undefined) this.#awaitingFiles.push({ item, end, attempts });
+    const hasRun = end.error?.reason !== "InvalidItem";
+    if (spec.keepFiles && hasRun) this.#awaitingFiles.push({ item, end, attempts });
     else this.#unsaved.add(item.index, end.error !== undefined, line);
     this.#unsavedBytes += Buffer.byteLength(line) + 1;
     this.#finishedAt = this.#worker?.progressAt ?? deps.clock.monotonic();
@@ -212,10 +213,10 @@ export class ChunkRunner {
   }
 
   /** An item whose files do not fit into the segment gets no result, so it runs again in another chunk. */
-  async #keepFiles(items: readonly SucceededItem[], results: ResultBuffer): Promise<void> {
+  async #keepFiles(items: readonly FinishedItem[], results: ResultBuffer): Promise<void> {
     const { spec, directories, masking } = this.#context;
-    const indexes = items.map(({ item }) => item.index);
-    const kept = (await directories?.keep(indexes, firstSegmentOf(spec.number) + this.#saved.segments)) ?? [];
+    const finished = items.map(({ item, end }) => ({ index: item.index, hasFailed: end.error !== undefined }));
+    const kept = (await directories?.keep(finished, firstSegmentOf(spec.number) + this.#saved.segments)) ?? [];
     for (const [at, { item, end, attempts }] of items.slice(0, kept.length).entries()) {
       const complete = { ...end, ...kept[at] };
       results.add(item.index, complete.error !== undefined, resultLine(item, complete, attempts, masking));

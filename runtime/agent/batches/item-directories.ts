@@ -10,7 +10,8 @@ import type { Files } from "#files/port.ts";
 import type { ReserveSpace } from "#files/space.ts";
 import { readFile } from "#runtime/artifacts/collect.ts";
 import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
-import { type TreeEntry, walkTree } from "#runtime/artifacts/walk.ts";
+import { ReplacedLinks } from "#runtime/artifacts/replaced-links.ts";
+import { type TreeEntry, walkArtifact } from "#runtime/artifacts/walk.ts";
 import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { type InputFile, parseInputFile, readInputs } from "#stores/batch-inputs.ts";
 import { filesTarget } from "#stores/batch-results.ts";
@@ -29,10 +30,17 @@ export interface DirectoriesContext {
   readonly sourceLinks: SourceLinks | undefined;
   readonly batchUid: string;
   readonly limits: TreeLimits;
+  /** The files of a failed item that exceed this total are left out, so that a runaway item cannot fill the store. */
+  readonly maxFailedBytes: number;
   readonly reserve: ReserveSpace;
   /** Returns whether a name contains the value of a Secret. */
   reveals(name: string): boolean;
   withStore<T>(transfer: (store: ArtifactStore) => Promise<T>): Promise<T>;
+}
+
+interface FinishedDirectory {
+  readonly index: number;
+  readonly hasFailed: boolean;
 }
 
 /** A segment takes no more items when its lists of files have this size, which limits the agent's memory. */
@@ -130,44 +138,57 @@ export class ItemDirectories {
   }
 
   /**
-   * Stores the files of items that have succeeded.
-   * @returns for each item, its files or why they cannot be stored. If the segment is full, the last items are missing.
+   * Stores the files of items that have finished. An invalid file does not keep an item's other files from being stored.
+   * @returns what to add to the result of each item. If the segment is full, the last items are missing.
    */
-  keep(indexes: readonly number[], segment: number): Promise<ItemEnd[]> {
+  keep(items: readonly FinishedDirectory[], segment: number): Promise<ItemEnd[]> {
     const { batchUid, limits, withStore } = this.#context;
     return withStore(async (store) => {
       const ends: ItemEnd[] = [];
-      const contents = joined(this.#contentsOf(indexes, segment, ends));
+      const contents = joined(this.#contentsOf(items, segment, ends));
       await store.put(filesTarget(batchUid, segment), contents, { maxBytes: 2 * limits.bytes });
       return ends;
     });
   }
 
-  async *#contentsOf(indexes: readonly number[], segment: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
-    const { files, root, limits, reveals, sourceLinks } = this.#context;
-    const itemLimits = { ...limits, entries: maxItemEntries };
+  async *#contentsOf(items: readonly FinishedDirectory[], segment: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
+    const { files, root, limits, maxFailedBytes, reveals, sourceLinks } = this.#context;
     const description = "the item's directory";
     let position = 0;
     let listBytes = 0;
     let sourceCheck: Promise<void> | undefined;
-    for (const index of indexes) {
+    for (const { index, hasFailed } of items) {
       if (position >= limits.bytes || listBytes >= fullListBytes) return;
+      const directory = `${root}/${index}`;
       const kept: ItemFile[] = [];
       const budget = new PathBudget(maxItemPathBytes);
+      const links = new ReplacedLinks("kruntimes");
+      const maxPosition = position + maxFailedBytes;
+      let problem: string | undefined;
+      const onInvalid = (error: unknown) => {
+        if (!(error instanceof ArtifactInvalidError)) throw error;
+        problem ??= error.message;
+      };
       try {
         if (sourceLinks !== undefined) {
           sourceCheck ??= sourceLinks.checkUnchanged();
-          await sourceCheck;
-          await mapArtifactErrors(description, () => sourceLinks.removeFrom(`${root}/${index}`));
+          await sourceCheck.catch(onInvalid);
+          await mapArtifactErrors(description, () => sourceLinks.removeFrom(directory));
         }
-        for await (const entry of walkTree(files, `${root}/${index}`, itemLimits, description)) {
-          const { path, type, info } = entry;
+        const rules = { ...limits, entries: maxItemEntries, onInvalid };
+        for await (const entry of walkArtifact(files, directory, rules, description)) {
+          const { path, source, type, info } = entry;
+          links.add(entry);
           if (type === "Directory" || this.#isUnchangedInput(index, entry)) continue;
-          if (reveals(path)) throw new ArtifactInvalidError("the name of a file contains the value of a Secret");
+          if (hasFailed && position + info.sizeBytes > maxPosition) continue;
+          if (reveals(path)) {
+            problem ??= "the name of a file contains the value of a Secret";
+            continue;
+          }
           budget.take(path);
           const offset = position;
           const hash = createHash("sha256");
-          for await (const bytes of readFile(files, `${root}/${index}/${path}`, description, info.sizeBytes)) {
+          for await (const bytes of readFile(files, `${directory}/${source}`, description, info.sizeBytes)) {
             hash.update(bytes);
             position += bytes.length;
             yield bytes;
@@ -176,12 +197,14 @@ export class ItemDirectories {
           const digest = `sha256:${hash.digest("hex")}`;
           kept.push({ path, sizeBytes: position - offset, digest, ...executable, segment, offset });
         }
-        listBytes += Buffer.byteLength(JSON.stringify(kept));
-        ends.push(kept.length > 0 ? { files: kept } : {});
       } catch (error) {
-        if (!(error instanceof ArtifactInvalidError)) throw error;
-        ends.push(failure("FilesInvalid", error.message));
+        onInvalid(error);
       }
+      // A failed item keeps its own error, which must also remain the last line of its output.
+      const added = hasFailed ? {} : problem === undefined ? { notices: links.lines() } : failure("FilesInvalid", problem);
+      const end = { ...added, ...(kept.length > 0 && { files: kept }) };
+      listBytes += Buffer.byteLength(JSON.stringify(end));
+      ends.push(end);
     }
   }
 

@@ -14,6 +14,8 @@ export interface ItemEnd extends Pick<ItemResult, "exitCode" | "outputs" | "erro
   readonly json?: string;
   readonly stdout?: ItemOutput;
   readonly stderr?: ItemOutput;
+  /** Lines from the agent, which follow the item's standard error. */
+  readonly notices?: readonly string[];
 }
 
 export interface Secrets {
@@ -30,7 +32,7 @@ const decoded = (bytes: string): string => (isAscii(bytes) ? bytes : Buffer.from
 
 /** Truncated output is not checked, because the cut can be in the middle of a character. */
 const hasInvalidUtf8 = (printed: ItemOutput | undefined): boolean =>
-  printed?.isTruncated === false && !isAscii(printed.bytes) && !isUtf8(Buffer.from(printed.bytes, "latin1"));
+  printed !== undefined && printed.tail === undefined && !isAscii(printed.bytes) && !isUtf8(Buffer.from(printed.bytes, "latin1"));
 
 export const failure = (reason: NonNullable<ItemEnd["error"]>["reason"], message: string): ItemEnd => ({
   error: { reason, message },
@@ -56,14 +58,27 @@ export function endOf(note: string): ItemEnd | undefined {
   }
 }
 
-/** Decodes and masks output. */
-export function textOf(printed: ItemOutput | undefined, { secrets, mask }: Secrets): string {
+const gapNotice = `\n[the middle of the output was left out, because it exceeded ${maxItemOutputBytes / 1024} KiB]\n`;
+
+/** A cut may leave a part of a Secret, which cannot be recognized. Escaping makes a value up to six times as long. */
+const unsafeLength = (secrets: readonly string[]): number => 6 * Math.max(0, ...secrets.map(({ length }) => length));
+
+/** Decodes and masks the beginning of the output. */
+function headOf(printed: ItemOutput | undefined, { secrets, mask }: Secrets): string {
   if (printed === undefined || printed.bytes === "") return "";
   const text = mask(decoded(printed.bytes));
-  if (!printed.isTruncated || secrets.length === 0) return text;
-  // The cut may have left the start of a Secret, which cannot be recognized. Escaping makes a value up to six times as
-  // long.
-  return text.slice(0, -6 * Math.max(1, ...secrets.map(({ length }) => length)));
+  return printed.tail === undefined ? text : text.slice(0, Math.max(0, text.length - unsafeLength(secrets)));
+}
+
+/** Decodes and masks output. Of output that exceeded its limit, it returns both ends. */
+export function textOf(printed: ItemOutput | undefined, masking: Secrets): string {
+  if (printed?.tail === undefined) return headOf(printed, masking);
+  const { bytes, tail } = printed;
+  const head = headOf({ bytes: bytes.slice(0, -tail.length - gapNotice.length), tail }, masking);
+  // Secrets are masked line by line, so the start of a line is a safe place to cut.
+  const lineStart = tail.trimEnd().indexOf("\n") + 1;
+  const end = masking.mask(decoded(tail.slice(lineStart)));
+  return head + gapNotice + (lineStart > 0 ? end : end.slice(unsafeLength(masking.secrets)));
 }
 
 export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number, masking: Secrets): string {
@@ -83,21 +98,27 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
   const { input, exitCode, outputs, files, error, json } = end;
   const maskString = (string: string) => JSON.stringify(maskIn("value")(JSON.parse(string)));
   const value = secrets.length === 0 ? json : json?.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, maskString);
+  // The standard output of a successful item is data, so nothing is inserted into it.
+  const stdout = (error ? textOf : headOf)(end.stdout, { secrets, mask: maskIn("stdout", outputMask) });
+  const stderr = textOf(end.stderr, { secrets, mask: maskIn("stderr", outputMask) });
+  const notices = end.notices?.map((notice) => `${maskIn("stderr")(notice)}\n`).join("");
   const fields = JSON.stringify({
     index,
     input,
     exitCode,
     outputs: outputs && Object.fromEntries(Object.entries(outputs).map((entry) => entry.map(maskIn("outputs")))),
-    stdout: textOf(end.stdout, { secrets, mask: maskIn("stdout", outputMask) }) || undefined,
-    stderr: textOf(end.stderr, { secrets, mask: maskIn("stderr", outputMask) }) || undefined,
-    truncated: end.stdout?.isTruncated || end.stderr?.isTruncated || undefined,
+    stdout: stdout || undefined,
+    stderr: (notices ? stderr.replace(/[^\n]$/, "$&\n") + notices : stderr) || undefined,
+    truncated: (end.stdout?.tail ?? end.stderr?.tail) !== undefined || undefined,
     invalidUtf8: hasInvalidUtf8(end.stdout) || undefined,
-    files,
+    files: error ? undefined : files,
     attempts: attempts > 1 ? attempts : undefined,
     error: error && {
       reason: error.reason,
       message: clip(maskIn("error")(error.message)),
       item: clip(line, maxQuotedItem),
+      // Clients and agents of every release take the result's own `files` for successful work.
+      files,
     },
     masked: masked.size > 0 ? [...masked] : undefined,
   });

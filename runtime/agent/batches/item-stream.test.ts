@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { resultLine } from "./item-result.ts";
-import { ItemStream } from "./item-stream.ts";
+import { ItemStream, joinOutput } from "./item-stream.ts";
 
 const mark = "\x1emark:";
 
@@ -18,7 +18,7 @@ test("items are separated wherever the stream is cut, and each keeps at most the
         expect(items).toEqual(
           outputs.map((output, index) => ({
             bytes: output.slice(0, 8),
-            isTruncated: output.length > 8,
+            ...(output.length > 8 && { tail: output.slice(-2) }),
             note: String(index),
           })),
         );
@@ -31,7 +31,7 @@ test("items are separated wherever the stream is cut, and each keeps at most the
 test("a result has no part of a Secret, even if the output was cut in the middle of it", () => {
   const secret = "correct-horse";
   const masking = { secrets: [secret], mask: (text: string) => text.replaceAll(secret, "***") };
-  const stdout = { bytes: `${secret}${".".repeat(100)}correct-ho`, isTruncated: true };
+  const stdout = { bytes: `${secret}${".".repeat(100)}correct-ho`, tail: "" };
   const end = { stdout, json: JSON.stringify({ [secret]: [secret, '"'] }), outputs: { token: secret } };
   const line = resultLine({ index: 0, line: "0", isJson: true }, end, 1, masking);
   expect(line).not.toContain("correct");
@@ -45,9 +45,28 @@ test("a result has no part of a Secret, even if the output was cut in the middle
 test("the output of a terminated item does not end in part of a Secret", () => {
   const masking = { secrets: ["correct-horse"], mask: (text: string) => text };
   const error = { reason: "Timeout" as const, message: "too slow" };
-  const end = { stdout: { bytes: "key: correct-ho", isTruncated: false }, error };
+  const end = { stdout: { bytes: "key: correct-ho" }, error };
 
   const line = resultLine({ index: 0, line: "0", isJson: true }, end, 1, masking);
 
   expect(JSON.parse(line)).toMatchObject({ stdout: "key: ***", masked: ["stdout"] });
+});
+
+test("both ends of long output are kept without a part of a Secret, wherever the cuts are", () => {
+  const secret = "ABCDEFGHIJKL";
+  const masking = { secrets: [secret], mask: (text: string) => text.replaceAll(secret, "***") };
+  const padding = fc.nat({ max: 2 * secret.length }).map((length) => ".".repeat(length));
+  fc.assert(
+    fc.property(padding, padding, fc.constantFrom(" ", "\n"), (before, after, separator) => {
+      const printed = ["first", before, (secret + separator).repeat(200), after, "last\n"];
+      const stderr = joinOutput(
+        printed.map((bytes) => ({ bytes })),
+        1024,
+      );
+
+      const result = JSON.parse(resultLine({ index: 0, line: "0", isJson: true }, { stderr }, 1, masking));
+
+      expect(result.stderr.replace("KiB", "")).toMatch(/^first[^A-L]*was left out[^A-L]*last\n$/);
+    }),
+  );
 });

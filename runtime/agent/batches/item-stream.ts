@@ -17,8 +17,10 @@
 
 /** What an item printed. Strings have one character for each byte. */
 export interface ItemOutput {
+  /** The beginning of the output, up to the limit. */
   readonly bytes: string;
-  readonly isTruncated: boolean;
+  /** The end of the output. It is present only if the output exceeded the limit, and can overlap `bytes`. */
+  readonly tail?: string;
 }
 
 export interface MarkedOutput extends ItemOutput {
@@ -26,9 +28,21 @@ export interface MarkedOutput extends ItemOutput {
   readonly note: string;
 }
 
+const noOutput: ItemOutput = { bytes: "" };
+
+/** The tail is a quarter of the limit. */
+function append(output: ItemOutput, more: string, limit: number): ItemOutput {
+  const { bytes, tail = bytes } = output;
+  if (more === "") return output;
+  if (bytes.length + more.length <= limit) return { bytes: bytes + more };
+  return { bytes: bytes + more.slice(0, limit - bytes.length), tail: (tail + more).slice(-limit / 4) };
+}
+
 export function joinOutput(parts: readonly ItemOutput[], limit: number): ItemOutput {
-  const bytes = parts.map((part) => part.bytes).join("");
-  return { bytes: bytes.slice(0, limit), isTruncated: bytes.length > limit || parts.some((part) => part.isTruncated) };
+  return parts.reduce(
+    (joined, { bytes, tail }) => ({ ...append(joined, bytes, limit), ...(tail !== undefined && { tail }) }),
+    noOutput,
+  );
 }
 
 /** The length of a note besides its JSON. */
@@ -39,8 +53,7 @@ export class ItemStream {
   readonly #limit: number;
   /** The end of the stream, which is or may become a marked line. */
   #held = "";
-  #bytes = "";
-  #isTruncated = false;
+  #output = noOutput;
 
   constructor(mark: string, limit: number) {
     this.#mark = mark;
@@ -63,9 +76,8 @@ export class ItemStream {
         return items;
       }
       this.#keep(text.slice(from, at));
-      items.push({ bytes: this.#bytes, isTruncated: this.#isTruncated, note: text.slice(at + mark.length, end) });
-      this.#bytes = "";
-      this.#isTruncated = false;
+      items.push({ ...this.#output, note: text.slice(at + mark.length, end) });
+      this.#output = noOutput;
       from = end + 1;
     }
   }
@@ -73,12 +85,10 @@ export class ItemStream {
   /** Returns what was printed after the last mark. */
   end(): ItemOutput {
     if (!this.#held.startsWith(this.#mark)) this.#keep(this.#held);
-    return { bytes: this.#bytes, isTruncated: this.#isTruncated };
+    return this.#output;
   }
 
   #keep(bytes: string): void {
-    const free = this.#limit - this.#bytes.length;
-    this.#isTruncated ||= bytes.length > free;
-    this.#bytes += bytes.slice(0, free);
+    this.#output = append(this.#output, bytes, this.#limit);
   }
 }

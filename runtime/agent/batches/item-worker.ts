@@ -114,15 +114,18 @@ export class ItemWorker {
     const request = { ...base, ...this.#id, args, readIntervalMs };
     await this.#calls.execute(request);
     const onEvent = (event: ExecutionEvent) => {
-      if (event.kind !== "output" || this.#killResult !== undefined) return undefined;
+      if (event.kind !== "output") return undefined;
+      // An item can report its error while it is terminated. Output after its mark belongs to later items.
+      const isKilled = this.#killResult !== undefined;
+      if (isKilled && this.#unpaired[event.stream].length > 0) return undefined;
       this.#unpaired[event.stream] = this.#unpaired[event.stream].concat(this.#streams[event.stream].push(event.bytes));
-      return this.#pair();
+      return isKilled ? undefined : this.#pair();
     };
     this.#watchTime();
     const exit = await this.#calls.watch(this.#id, onEvent).finally(() => this.#cancelTimer?.());
     signal.throwIfAborted();
     void this.#calls.forget(this.#id).catch(() => {}); // the attempt's end also removes it
-    this.#finishCurrent(exit);
+    await this.#finishCurrent(exit);
     return this.#items.slice(this.#finished);
   }
 
@@ -167,7 +170,7 @@ export class ItemWorker {
       this.#progressAt = this.#context.deps.clock.monotonic();
       this.#watchTime();
     }
-    const unpaired = [...stdout, ...stderr].reduce((sum, { bytes, note }) => sum + bytes.length + note.length + 64, 0);
+    const unpaired = [...stdout, ...stderr].reduce((sum, { bytes, tail = "", note }) => sum + bytes.length + tail.length + note.length + 64, 0);
     if (unpaired > maxUnpairedBytes) this.#killOutOfSync();
     // Reading on would let the worker produce more results than the chunk can hold, before it sees the request to stop.
     await this.#stopping;
@@ -210,7 +213,7 @@ export class ItemWorker {
   }
 
   /** Reports the item that was current when the worker ended. */
-  #finishCurrent(exit: ExecutionExit | undefined): void {
+  async #finishCurrent(exit: ExecutionExit | undefined): Promise<void> {
     const { masking, onItem } = this.#context;
     if (exit === undefined || exit.cause === "executor-stopped" || exit.cause === "cancelled") {
       throw new WorkerLostError("the executor terminated the program");
@@ -233,8 +236,10 @@ export class ItemWorker {
     const message = `the process that ran the item ${how}${this.#hasEnded ? " while it finished its background work" : ""}`;
     const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", breach?.message ?? message);
     if (!this.#hasEnded) this.#progressAt = this.#context.deps.clock.monotonic();
+    const end = this.#killResult ?? returned ?? crash;
+    const outputs = end.error && (await this.#outputs(item, end));
     this.#finished++;
-    onItem(item, { ...(this.#killResult ?? returned ?? crash), stdout, stderr }, isDiskFull);
+    onItem(item, { ...end, ...outputs, stdout, stderr }, isDiskFull);
   }
 }
 

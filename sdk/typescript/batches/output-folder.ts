@@ -28,6 +28,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { requestFromStore, withRetries } from "#sdk/source/upload.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 import { BatchFilesError } from "./batches.ts";
+import { failedItemDirectory } from "./failed-files.ts";
 import { isAmbiguous, overwriteError } from "./inferred-base.ts";
 
 /** After a retry, consecutive items alternate between a few segments. */
@@ -47,6 +48,8 @@ function fileError(subject: string, cause: unknown): unknown {
 export class OutputFolder {
   /** The number of files that were saved. */
   count = 0;
+  /** The number of files of failed items that were saved. They are not part of `count`. */
+  failedCount = 0;
   readonly #root: string;
   readonly #claims = new ClaimedPaths();
   /** The directories that are known not to be links, and whether each was empty before any file was saved. */
@@ -94,11 +97,11 @@ export class OutputFolder {
     for await (const page of pages) {
       const lines = [...page];
       for (const line of lines) {
-        const { index, input, files = [] } = JSON.parse(line) as ItemResult;
+        const { index, input, error, files = error?.files ?? [] } = JSON.parse(line) as ItemResult;
         for (const file of files) {
-          if (base !== undefined) this.#checkOverwrite(file.path, input ?? file.path, base);
-          await this.#save(index, file, read(file)).catch((error: unknown) => {
-            throw fileError(`save "${file.path}" of item ${index} of Batch ${name}`, error);
+          if (base !== undefined && !error) this.#checkOverwrite(file.path, input ?? file.path, base);
+          await this.#save(index, file, read(file), error !== undefined).catch((cause: unknown) => {
+            throw fileError(`save "${file.path}" of item ${index} of Batch ${name}`, cause);
           });
         }
       }
@@ -112,11 +115,13 @@ export class OutputFolder {
       throw overwriteError(target, base);
   }
 
-  async #save(index: number, { path, digest, executable }: ItemFile, content: AsyncIterable<Buffer>): Promise<void> {
-    const subject = `${JSON.stringify(path)} of item ${index}`;
-    if (checkRelativePath(path) !== undefined || !path.split("/").every((name) => isLocalName(name))) {
+  async #save(index: number, file: ItemFile, content: AsyncIterable<Buffer>, hasFailed: boolean): Promise<void> {
+    const { digest, executable } = file;
+    const subject = `${JSON.stringify(file.path)} of item ${index}`;
+    if (checkRelativePath(file.path) !== undefined || !file.path.split("/").every((name) => isLocalName(name))) {
       throw new BatchFilesError(`cannot save ${subject}, because the name is not valid on this machine`);
     }
+    const path = hasFailed ? `${failedItemDirectory(index)}/${file.path}` : file.path;
     const claim = this.#claims.claim(index, folded(path), digest);
     if (claim.kind === "duplicate") return;
     let target = claim.kind === "free" ? this.#prepare(path) : undefined;
@@ -150,7 +155,8 @@ export class OutputFolder {
       rmSync(partial, { force: true });
       throw error;
     }
-    this.count++;
+    if (hasFailed) this.failedCount++;
+    else this.count++;
   }
 
   /**

@@ -21,7 +21,7 @@ export interface ResultOptions {
   readonly follow?: boolean | undefined;
   /**
    * The local directory for the files that the items create or change. Each file is saved before its result is yielded,
-   * and replaces an existing file. The Batch needs `keepFiles`, which `map` sets.
+   * and replaces an existing file. The files of a failed item are saved in `.kruntimes/failed-item-INDEX` there. The Batch needs `keepFiles`, which `map` sets.
    */
   readonly outputDir?: string | undefined;
   /** Aborting this signal stops reading. The Batch continues. */

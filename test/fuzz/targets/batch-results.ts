@@ -43,7 +43,7 @@ function resultOf({ note, stdout, chunk }: { note: string; stdout: string; chunk
   const reported = Buffer.from(note.replaceAll("\n", "")).toString("latin1");
   const end = {
     ...(endOf(reported) ?? failure("WorkerFailed", "invalid")),
-    stdout: { bytes: stdout, isTruncated: false },
+    stdout: { bytes: stdout },
   };
   const line = resultLine({ index, line: "item", isJson: false }, end, 1, { secrets: [], mask: String });
   const parsed = JSON.parse(line);

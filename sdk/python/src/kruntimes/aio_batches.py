@@ -60,6 +60,7 @@ class AsyncBatchMethods(AsyncFeature):
         hour after it ends, unless `spec` sets `ttlSecondsAfterFinished`.
 
         With `output_dir`, the files that an item creates or changes are saved in that directory before its result is yielded.
+        The files of a failed item are saved in `.kruntimes/failed-item-INDEX` there.
         If two items write different files with one path, `BatchFilesError` is raised after the last result.
 
         Raises `BatchStoppedError` after the last result if some items did not run, and `StatusError` with the code 409

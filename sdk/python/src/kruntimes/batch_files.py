@@ -194,23 +194,25 @@ class OutputFolder:
         """Saves the files of the results. It yields the key of each page that it needs, and expects `add_page` before it continues."""
         base = annotations.get(_INFERRED_BASE)
         for result in results:
-            for file in result.files or ():
-                if base and os.path.exists(existing := os.path.join(self._root, file.path)):
+            # The files of a failed item are saved apart, so that they neither pass as results nor replace a local file.
+            prefix = f"{_RESERVED}/failed-item-{result.index}/" if result.error else ""
+            for file in (result.error or result).files or ():
+                if base and not result.error and os.path.exists(existing := os.path.join(self._root, file.path)):
                     if any(_is_ambiguous(path, base, self._root) for path in (file.path, result.input or file.path)):
                         raise _overwrite_error(existing, base)
                 subject = f"{file.path!r} of item {result.index}"
                 try:
-                    if target := self._target(result.index, file, subject):
+                    if target := self._target(result.index, prefix, file, subject):
                         yield from self._write(target, file, subject)
                 except OSError as error:
                     raise BatchFilesError(f"cannot save {subject}: {error}") from error
 
-    def _target(self, index: int, file: ItemFile, subject: str) -> str | None:
+    def _target(self, index: int, prefix: str, file: ItemFile, subject: str) -> str | None:
         """Returns the local path for a file, or None if the same file is already there."""
         if not all(is_local_name(name) and name.lower() != _RESERVED for name in file.path.split("/")):
             raise BatchFilesError(f"cannot save {subject}, because the name is not valid on this machine")
         # The usual file systems of macOS and Windows ignore case.
-        key = file.path if sys.platform == "linux" else folded_name(file.path)
+        key = prefix + (file.path if sys.platform == "linux" else folded_name(file.path))
         parents = (self._owners.setdefault(key[: slash.start()], (index, None)) for slash in re.finditer("/", key))
         owner = self._owners.get(key)
         if owner is not None and owner[1] == file.digest:
@@ -218,7 +220,7 @@ class OutputFolder:
         owner = owner or next((parent for parent in parents if parent[1] is not None), None)
         if owner is None:
             self._owners[key] = (index, file.digest)
-            if target := self._prepare(file.path):
+            if target := self._prepare(prefix + file.path):
                 return target
         is_metadata = any(map(is_repository_metadata, file.path.split("/")))
         local = "the repository metadata of an existing directory" if is_metadata else "an existing file, directory or link"
@@ -226,7 +228,7 @@ class OutputFolder:
         self._conflicts += 1
         self._first_conflict = self._first_conflict or f"{subject} conflicts with {other}"
         copy = f"-{self._conflicts}" if owner and owner[0] == index else ""
-        if target := self._prepare(f"{_RESERVED}/item-{index}{copy}/{file.path}"):
+        if target := self._prepare(f"{_RESERVED}/item-{index}{copy}/{prefix}{file.path}"):
             return target
         raise BatchFilesError(f"cannot save {subject}, because it conflicts with {other}")
 
