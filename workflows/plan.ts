@@ -199,9 +199,10 @@ export interface BatchWork {
   readonly pipefail: boolean;
   readonly items?: Template;
   readonly itemsFrom?: ArtifactSource;
+  readonly allowEmpty: boolean;
   readonly resources?: ResourcesPlan;
   /** The fields that are copied to the Batch. */
-  readonly settings: Omit<JobBatch, "run" | "items" | "itemsFrom" | "artifacts"> &
+  readonly settings: Omit<JobBatch, "run" | "items" | "itemsFrom" | "allow-empty" | "artifacts"> &
     Pick<BatchSpec, "keepFiles" | "combine">;
 }
 

@@ -47,7 +47,7 @@ export const batchWork = {
     Type.Integer({
       description:
         "Number of items. With `items.inline`, it defaults to the number of lines. With `items.artifact`, it must not be set.",
-      minimum: 1,
+      minimum: 0,
       maximum: maxItems,
     }),
   ),

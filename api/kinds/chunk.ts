@@ -20,7 +20,7 @@ export const maxPackedLength = 500_000;
 export const Items = Type.Object(
   {
     inline: Type.Optional(
-      Type.String({ description: "The items, one per line.", minLength: 1, maxLength: maxInlineItemsBytes }),
+      Type.String({ description: "The items, one per line.", maxLength: maxInlineItemsBytes }),
     ),
     upload: Type.Optional(
       Type.Object(UploadRef.properties, {
@@ -32,6 +32,9 @@ export const Items = Type.Object(
         ArtifactRef,
         "A file with one item per line or with one JSON array, or a directory whose files are the items.",
       ),
+    ),
+    allowEmpty: Type.Optional(
+      Type.Boolean({ description: "If true, an `artifact` without items is not an error. Defaults to false." }),
     ),
     format: Type.Optional(
       Enum(["Lines", "JSON", "Files"], {
@@ -54,6 +57,7 @@ export const Items = Type.Object(
         message: "exactly one of inline, upload and artifact must be set",
       },
       { rule: "!has(self.artifact) || !has(self.format)", message: "format cannot be combined with artifact" },
+      { rule: "!has(self.allowEmpty) || has(self.artifact)", message: "allowEmpty requires artifact" },
       {
         rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')",
         message: "contents requires the format Files",
@@ -64,7 +68,7 @@ export const Items = Type.Object(
 export type Items = Static<typeof Items>;
 
 export const ListedItems = Type.Object(
-  { completions: Amount("Number of items."), items: Described(Items, "The stored list.") },
+  { completions: Amount("Number of items."), items: Type.Optional(Described(Items, "The stored list, unless it is empty.")) },
   { description: "The items that were found in `items.artifact`." },
 );
 export type ListedItems = Static<typeof ListedItems>;

@@ -269,6 +269,11 @@ const JobBatch = Type.Object(
         maxLength: 512,
       }),
     ),
+    "allow-empty": Type.Optional(
+      Type.Boolean({
+        description: "If true, a list without items succeeds instead of failing the job. Defaults to false.",
+      }),
+    ),
     artifacts: Type.Optional(
       Type.Boolean({
         description:

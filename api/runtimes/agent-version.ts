@@ -57,6 +57,10 @@ export const agentVersions = {
   initialFiles: 8,
   /** Adds `file`, `groups`, `extras` and Node.js to `install`, and keeps installations in the artifact store. */
   installations: 9,
+  /** Keeps the files of failed items and copies of linked files, and reads the files of items from a combined archive. */
+  itemFiles: 9,
+  /** Adds `items.allowEmpty`. */
+  emptyBatches: 9,
   /** Adds `compareInputs`. */
   comparisons: 9,
   /** Adds `workspace`, `install`, `shared` and `workingDir` to sessions. */
@@ -116,6 +120,7 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
   if (isAnySet(handler, task?.chunk) && isMovable(source)) return agentVersions.reportedCommits;
   if (task?.compareInputs) return agentVersions.comparisons;
   if (task?.chunk?.keepFiles) return agentVersions.itemFiles;
+  if (task?.chunk?.items?.allowEmpty) return agentVersions.emptyBatches;
   if (initialInputOf(spec) !== undefined) return agentVersions.initialFiles;
   if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;
   if (task?.storeSource !== undefined) return agentVersions.gitSources;

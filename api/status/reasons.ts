@@ -461,6 +461,10 @@ const rollout = {
 } as const;
 
 const batch = {
+  BatchEmpty: [
+    "The Batch succeeded without running its program, because it has no items.",
+    "If you expected items, check the input or the job from which the list comes.",
+  ],
   CompletionsReached: ["All items of the Batch succeeded.", "No action is needed."],
   FailedIndexes: [
     "All items of the Batch have run, and some of them failed.",

@@ -59,7 +59,7 @@ export const addMap: AddCommand = (parent, env, end) => {
     .option("--handler <function>", "call this function with each item, as FUNCTION or FILE.FUNCTION")
     .addOption(
       new Option("--count <number>", "use this many indexes, starting at 0, instead of reading items")
-        .argParser(wholeNumber(1, maxItems))
+        .argParser(wholeNumber(0, maxItems))
         .conflicts(["json", "null"]),
     )
     .addOption(
@@ -151,8 +151,11 @@ async function map(args: readonly string[], flags: Flags, cluster: ClusterContex
   const { inputFiles, outputDir } = flags;
   const list = flags.count ?? (await (inputFiles ? readInputFiles(flags, env) : readItems(flags, env)));
   const isFiles = typeof list === "object" && "paths" in list;
-  if (typeof list !== "number" && (isFiles ? list.paths : list.bytes).length === 0) {
-    env.err.write("Standard input has no items, so nothing was run.\n");
+  const isEmpty = typeof list === "number" ? list === 0 : (isFiles ? list.paths : list.bytes).length === 0;
+  // Later commands expect the name of a detached Batch, and the output directory.
+  if (isEmpty && !flags.detach) {
+    if (outputDir !== undefined) new OutputFolder(outputDir);
+    env.err.write("There are no items, so nothing was run.\n");
     return exitCodes.succeeded;
   }
   const runtime = await client

@@ -1,3 +1,4 @@
+import { completionsOf } from "#api/batches/children.ts";
 import type { batchMachine } from "#machines/batch/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { sizeOf } from "#util/index-set.ts";
@@ -11,6 +12,7 @@ const defaultBackoffLimit = 6;
 export const batchObservers: Observers<typeof batchMachine, ObservedState & Accounted & { readonly now: number }> = {
   CREATED: ({ now }) => ({ now }),
   ITEMS_SEEN: ({ batch, ledger, now }) => ({
+    total: completionsOf(batch.spec),
     pending: sizeOf(ledger.pending),
     failed: sizeOf(ledger.failed),
     activeChunks: ledger.chunks.length,

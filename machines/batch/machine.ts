@@ -20,6 +20,8 @@ export type BatchEvent =
   | ({ type: "SPEC_SEEN"; now: number } & Requested);
 
 interface Items {
+  /** The number of all items. */
+  readonly total: number;
   /** The number of items that are not in a chunk and have no result. */
   readonly pending: number;
   readonly failed: number;
@@ -41,6 +43,8 @@ const areDone = ({ pending, activeChunks, storeWork }: Items): boolean =>
 const base = setup({
   types: {} as StoredTypes<updates.BatchFields, BatchEvent>,
   guards: {
+    /** The Batch has no items, no chunk is active, and nothing is left to list or combine. */
+    hasNoItems: (_, items: Items) => areDone(items) && items.total === 0,
     /** Every item has succeeded, no chunk is active, and nothing is left to list or combine. */
     allSucceeded: (_, items: Items) => areDone(items) && items.failed === 0,
     /** Every item has a result, no chunk is active, and nothing is left to list or combine. */
@@ -134,6 +138,13 @@ export const batchMachine = base.createMachine({
         "The controller hands out the pending items in chunks, and records their results. A chunk without items first lists the items of an artifact, and finally combines the results if spec.combine is true.",
       on: {
         ITEMS_SEEN: [
+          {
+            guard: { type: "hasNoItems", params: ({ event }) => event },
+            target: "Succeeded",
+            actions: write(updates.succeedEmpty),
+            description: "The list of items is empty. A job has such a Batch only with `allow-empty`.",
+            meta: { writer: "controller", reason: "BatchEmpty" },
+          },
           {
             guard: { type: "allSucceeded", params: ({ event }) => event },
             target: "Succeeded",

@@ -60,6 +60,10 @@ export function succeed(fields: BatchFields, event: { now: number }): BatchField
   return { ...end(fields, event), reason: "CompletionsReached", message: "all items succeeded" };
 }
 
+export function succeedEmpty(fields: BatchFields, event: { now: number }): BatchFields {
+  return { ...end(fields, event), reason: "BatchEmpty", message: "there were no items" };
+}
+
 export function failItems(fields: BatchFields, event: { failed: number; now: number }): BatchFields {
   const message = `${event.failed} ${event.failed === 1 ? "item" : "items"} failed`;
   return { ...end(fields, event), reason: "FailedIndexes", message };

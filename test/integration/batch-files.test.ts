@@ -104,7 +104,7 @@ test.each([
   expect(await contentsOf(outputDir)).toEqual({ "a.up": "ONE", "b/c.up": "TWO" });
 });
 
-test("the files of a failed attempt are discarded, and the next attempt gets its input again", async () => {
+test("only the files of the last attempt are kept, and each attempt gets its input again", async () => {
   const script = `mv "$1" "$1.out"
     [ -e "$TMPDIR/$1" ] && [ "$1" = flaky ] && exit 0
     touch "$TMPDIR/$1" partial; exit 1`;
@@ -113,21 +113,34 @@ test("the files of a failed attempt are discarded, and the next attempt gets its
     backoffLimitPerIndex: 1,
   });
   expect(results).toMatchObject([{ error: { item: "broken" } }, { attempts: 2 }]);
-  expect(await contentsOf(outputDir)).toEqual({ "flaky.out": "2" });
+  expect(await contentsOf(outputDir)).toEqual({ "flaky.out": "2", ".kruntimes/failed-item-0/broken.out": "1", ".kruntimes/failed-item-0/partial": "" });
 });
 
-test("an item fails if it leaves a link or a name that artifacts do not allow", async () => {
-  const script = `touch "$1.ok"; case $1 in link) ln -s link.ok z;; newline) touch $'z\\nz';; esac`;
-  const { results, outputDir } = await map(await folder({ link: "", newline: "", plain: "" }), {
+test("an item that leaves a link or a name that artifacts do not allow fails, and keeps its other files", async () => {
+  const script = `touch "$1.ok"; case $1 in link) ln -s ../3/plain.ok a;; loop) ln -s . a;; newline) touch $'a\\na';; esac`;
+  const { results, outputDir } = await map(await folder({ link: "", loop: "", newline: "", plain: "" }), {
     script,
     parallelism: 1,
   });
   expect(results.map(({ error }) => error && `${error.reason}: ${error.message}`)).toEqual([
-    expect.stringMatching(/^FilesInvalid: .*"z" is a symbolic link/),
+    expect.stringMatching(/^FilesInvalid: .*"a" is a symbolic link that leads outside/),
+    expect.stringMatching(/^FilesInvalid: .*"a" is a symbolic link to a directory that contains it/),
     expect.stringMatching(/^FilesInvalid: .*U\+000A/),
     undefined,
   ]);
-  expect(await contentsOf(outputDir)).toEqual({ "plain.ok": "" });
+  expect(await contentsOf(outputDir)).toEqual({
+    "plain.ok": "",
+    ".kruntimes/failed-item-0/link.ok": "",
+    ".kruntimes/failed-item-1/loop.ok": "",
+    ".kruntimes/failed-item-2/newline.ok": "",
+  });
+});
+
+test("a link inside an item's directory is stored as a copy, and named in its output", async () => {
+  const script = 'mkdir v1; echo built > v1/app; ln -s v1 latest; ln -s "$PWD/$1" input';
+  const { results, outputDir } = await map(await folder({ a: "one" }), { script });
+  expect(await contentsOf(outputDir)).toEqual({ "v1/app": "built\n", "latest/app": "built\n", input: "one" });
+  expect(results[0]?.stderr).toContain('the symbolic link "latest" is stored as a copy of "v1"');
 });
 
 test("an item fails if the paths of its files are too long in total", async () => {

@@ -21,7 +21,7 @@ interface List extends Pick<Items, "format" | "contents"> {
 }
 
 /** @throws ArtifactInvalidError if the artifact is not a valid list; the errors of the store */
-export async function listArtifact(store: ArtifactStore, ref: ArtifactRef, limits: TreeLimits): Promise<ListedItems> {
+export async function listArtifact(store: ArtifactStore, ref: ArtifactRef, limits: TreeLimits, { allowEmpty }: Pick<Items, "allowEmpty"> = {}): Promise<ListedItems> {
   async function put(bytes: Buffer): Promise<UploadRef> {
     const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
     await store.put(uploadTarget(store, digest), only(bytes), { maxBytes: maxUploadBytes });
@@ -35,8 +35,11 @@ export async function listArtifact(store: ArtifactStore, ref: ArtifactRef, limit
     }
     if (++completions > maxItems) throw new ArtifactInvalidError(`it has more than ${maxItems} items`);
   }
-  if (completions === 0) throw new ArtifactInvalidError("it has no items; use `if` to skip a job that has no items");
-  return { completions, items: { ...rest, upload: await put(list) } };
+  if (completions > 0) return { completions, items: { ...rest, upload: await put(list) } };
+  if (allowEmpty) return { completions };
+  throw new ArtifactInvalidError(
+    "it has no items; to accept that, set batch.allow-empty in a job, or items.allowEmpty in a Batch",
+  );
 }
 
 async function linesIn(store: ArtifactStore, ref: ArtifactRef): Promise<List> {

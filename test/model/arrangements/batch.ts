@@ -39,7 +39,7 @@ class BatchFixture implements Fixture {
       spec: { runtime: "bash", args: ["true"], completions, parallelism: 2, ...this.#spec },
     });
     await this.#plane.start((deps, informers) => [createBatchController(deps, informers)]);
-    await this.claim();
+    if (this.#spec.completions !== 0) await this.claim();
   }
 
   /** Starts the chunks that are waiting, so that a suspension does not cancel them. */
@@ -111,11 +111,13 @@ const stops: readonly BatchEvent[] = [
 const tooMany: BatchEvent = { type: "FAILURES_SEEN", failed: 1, maxFailedIndexes: 0 };
 const finish = (failed: number, activeChunks = 0): BatchEvent => ({
   type: "ITEMS_SEEN",
+  total: completions,
   pending: 0,
   failed,
   activeChunks,
   now,
 });
+const noItems: BatchEvent = { type: "ITEMS_SEEN", total: 0, pending: 0, failed: 0, activeChunks: 0, now };
 const create: BatchEvent = { type: "CREATED", now };
 const resume: BatchEvent = { type: "SPEC_SEEN", cancel: false, suspend: false, attempts: 1, now };
 const suspend: BatchEvent = { ...resume, suspend: true };
@@ -147,6 +149,13 @@ export const batchArrangements = arranged<BatchFixture, BatchEvent>({
       events: ({ value }) =>
         ({ Pending: [create], Running: [suspend, tooMany], Suspended: [tooMany] })[String(value)] ?? [],
       build: async () => new BatchFixture({ maxFailedIndexes: 0 }),
+    },
+    {
+      name: "a Batch without items",
+      start: restoreBatch(undefined),
+      events: ({ value }) => (value === "Pending" ? [create] : []),
+      follows: ({ value }) => (value === "Running" ? noItems : undefined),
+      build: async () => new BatchFixture({ completions: 0 }),
     },
   ],
   arrange: {

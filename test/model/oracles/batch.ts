@@ -57,6 +57,7 @@ export const batchOracle: Oracle = {
     const cause = causeOfStop(event);
     const reopens = terminal.includes(before.phase);
     const begins = event.type === "CREATED" || reopens;
+    const success = field(event, "total") === 0 ? "BatchEmpty" : "CompletionsReached";
     return claims({
       ...common({ terminal }, move, [], reopens),
       "only a start or a retry begins an attempt": number(after.attempt) === number(before.attempt) + Number(begins),
@@ -70,7 +71,7 @@ export const batchOracle: Oracle = {
       "a Batch that ran all items reports whether some failed":
         before.phase !== "Running" ||
         event.type !== "ITEMS_SEEN" ||
-        after.reason === (after.phase === "Failed" ? "FailedIndexes" : "CompletionsReached"),
+        after.reason === (after.phase === "Failed" ? "FailedIndexes" : success),
     });
   },
 };

@@ -18,6 +18,7 @@ const runtime = object("Runtime", "bash", {}) as Runtime;
 
 const items = (counts = {}): BatchEvent => ({
   type: "ITEMS_SEEN",
+  total: 3,
   pending: 0,
   failed: 0,
   activeChunks: 0,
@@ -87,6 +88,7 @@ testObservers("batch", {
     "a chunk is running": situation({}),
     "results are not kept": situation({ ledger: { store: "none" } }),
     "all items succeeded": situation({ run: ended(0) }, items()),
+    "there are no items": situation({ spec: { completions: 0 }, ledger: { chunks: [] } }, items({ total: 0 })),
     "an item failed": situation({ run: ended(1) }, items({ failed: 1 })),
     "too many items failed": situation(
       { run: ended(2, 2), spec: { maxFailedIndexes: 1 } },

@@ -181,7 +181,8 @@ function generateBatch(
     run: 'case "$1" in *7) exit 1 ;; esac',
     ...(source
       ? { itemsFrom: `jobs.${source.id}.artifacts.items` }
-      : random.pick([{ items: "1\n2" }, { items: "[1,7]" }, { completions: 2 }])),
+      : random.pick([{ items: "1\n2" }, { items: "[1,7]" }, { completions: 2 }, { items: "[]" }])),
+    ...(random.chance(0.6) && { "allow-empty": true }),
     ...(random.chance(0.3) && { parallelism: 1 }),
     ...(random.chance(0.2) && { backoffLimitPerIndex: 1 }),
     ...(random.chance(0.2) && { maxFailedIndexes: 1 }),

@@ -31,9 +31,11 @@ export interface Instance {
 }
 
 /**
- * A job fails without an attempt if a value or an artifact that it needs is missing, or if a request is not a quantity.
+ * A job fails without an attempt if a value or an artifact that it needs is missing, if a request is not a quantity,
+ * or if its list of items is empty without `allow-empty`.
  */
 export function hasInputs({ run, job, contexts }: Instance): boolean {
+  if (job.batch && itemsOf(job.batch).length === 0 && !job.batch["allow-empty"]) return false;
   const downloads = downloadsOf(job);
   const requests = tryEvaluate(() => Object.values(renderAll(job.resources?.requests, contexts)));
   if (!requests?.every((amount) => /^[\d.]+(Gi)?$/.test(amount))) return false;
@@ -139,13 +141,14 @@ function* runCall(
   return { ...result, called, ...(isCancelled() && { phase: "Cancelled" }) };
 }
 
-function* runBatch({ run, job, key, isCancelled }: Instance, batch: JobBatch, env: Strings): Task<JobResult> {
-  const { itemsFrom: from, completions = 0 } = batch;
-
+function itemsOf({ itemsFrom, items, completions = 0 }: JobBatch): readonly string[] {
   // Every generated artifact with items has the same three.
-  const items = from
-    ? ["1", "2", "3"]
-    : (batch.items?.match(/\d+/g) ?? Array.from({ length: completions }, (_, index) => `${index}`));
+  if (itemsFrom) return ["1", "2", "3"];
+  return items?.match(/\d+/g) ?? Array.from({ length: completions }, (_, index) => `${index}`);
+}
+
+function* runBatch({ run, job, key, isCancelled }: Instance, batch: JobBatch, env: Strings): Task<JobResult> {
+  const items = itemsOf(batch);
   const isContinued = run.continuedBatches.delete(key);
   run.applied.add(isContinued ? "Retry: continues a Batch" : "job: runs a Batch");
   const downloads = sourceFile in initialFiles(run, job) ? ["source"] : [];

@@ -115,7 +115,8 @@ class InputFiles:
                 raise ValueError("there is no such file or directory")
             root = os.path.abspath("/".join([*segments[:first], ""]))
             matches = list(self._walk(root, root, [one for one in segments[first:] if one]))
-        if not matches:
+        # An empty directory is normal on a day without data, but a pattern without matches is often a mistake.
+        if not matches and not os.path.isdir(pattern):
             raise ValueError("no files were found; hidden files count only if you specify them")
         for file in matches:
             if not os.path.isfile(file):

@@ -93,14 +93,14 @@ def info_of(batch: Mapping[str, Any]) -> BatchInfo:
             "name": batch["metadata"]["name"],
             "phase": phase,
             "done": phase == "Succeeded" or (phase in ("Failed", "Cancelled") and not will_retry),
-            "completions": spec.get("completions") or _count_of(spec["items"], status),
+            "completions": spec["completions"] if "completions" in spec else _count_of(spec["items"], status),
         }
     )
 
 
 def _count_of(items: Mapping[str, Any], status: Mapping[str, Any]) -> int:
     """The items in an artifact are counted only after the Batch has started."""
-    return int(items["inline"].removesuffix("\n").count("\n") + 1 if "inline" in items else status.get("completions", 0))
+    return int(items["inline"].removesuffix("\n").count("\n") + 1 if items.get("inline") else status.get("completions", 0))
 
 
 def results_in(lines: str) -> Iterator[ItemResult]:
