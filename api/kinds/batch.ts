@@ -21,7 +21,7 @@ import {
   PackedIndexes,
 } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
-import { RunSpec } from "./run.ts";
+import { RunSpec, RunStatus } from "./run.ts";
 import { Mode } from "./run-program.ts";
 
 export const batchPhases = ["Pending", "Running", "Suspended", "Stopping", "Succeeded", "Failed", "Cancelled"] as const;
@@ -205,6 +205,10 @@ export const BatchStatus = Type.Object(
     observedGeneration: ObservedGeneration(),
     ...reasonAndMessage,
     attempt: Type.Optional(Amount("Number of the current attempt, starting at 1.")),
+    commit: Described(
+      RunStatus.properties.commit,
+      "ID of the commit that all items run, also in later attempts, if `spec.source` names a branch or a tag of a Git repository.",
+    ),
     completions: Type.Optional(Amount("Number of items.")),
     succeeded: Type.Optional(Amount("Number of items that succeeded.")),
     failed: Type.Optional(Amount("Number of items that failed.")),

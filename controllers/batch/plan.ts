@@ -102,13 +102,20 @@ export function assignStoreWork(ledger: Ledger, { hasPassed }: ReconcileTime): L
   return { ...ledger, nextChunk: nextChunk + 1, chunks: [chunk] };
 }
 
+interface ChunkLimits {
+  /** The number of items in a chunk. */
+  readonly maxSize?: number | undefined;
+  /** The number of active chunks, if it is temporarily lower than the parallelism. */
+  readonly maxChunks?: number | undefined;
+}
+
 /** Returns the ledger with new chunks for the free share of the parallelism. */
 export function assignChunks(
   ledger: Ledger,
   parallelism: number,
   elapsedMs: number,
   { now, hasPassed, wakeAt }: ReconcileTimer,
-  maxSize = maxChunkItems,
+  { maxSize = maxChunkItems, maxChunks = parallelism }: ChunkLimits = {},
 ): Ledger {
   if (!hasPassed(parseTime(ledger.retryTime) ?? 0)) return ledger;
   const { failures, chunks } = ledger;
@@ -116,7 +123,7 @@ export function assignChunks(
   const size = Math.min(maxSize, chunkSize(ledger, parallelism, elapsedMs));
   const added: Chunk[] = [];
   const isProbe = nextChunk === 0 && parallelism > 1 && sizeOf(pending) <= firstChunkItems;
-  while (chunks.length + added.length < (isProbe ? 1 : parallelism) && pending.length > 0) {
+  while (chunks.length + added.length < (isProbe ? 1 : maxChunks) && pending.length > 0) {
     const indexes = lowest(pending, size);
     pending = subtract(pending, indexes);
     added.push({ number: nextChunk++, indexes, ...(failures !== undefined && { failures }) });

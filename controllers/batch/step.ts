@@ -7,6 +7,7 @@ import { type BatchStatus, maxRangesLength } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Condition } from "#api/meta.ts";
 import { isTerminal } from "#api/runs/spec.ts";
+import { atCommit, isMovable } from "#api/sources/git.ts";
 import { removeCondition, setCondition } from "#api/status/conditions.ts";
 import { withKstatus } from "#api/status/kstatus.ts";
 import type { Reason } from "#api/status/reasons.ts";
@@ -35,7 +36,9 @@ export function step(found: ObservedState, time: ReconcileTimer): Decision<Batch
   const old = found.batch.status ?? batchStatus(restoreBatch(undefined));
   const recorded = account(found, readLedger(old.ledger, completionsOf(found.batch.spec)), now);
   // Once the items of an artifact are listed, the Batch continues as if its spec had that list.
-  const observed = { ...found, batch: { ...found.batch, spec: { ...found.batch.spec, ...recorded.ledger.listed } } };
+  const listed = { ...found.batch.spec, ...recorded.ledger.listed };
+  const commit = commitOf(found);
+  const observed = { ...found, batch: { ...found.batch, spec: atCommit(listed, commit) } };
   const { batch, runtime } = observed;
   const accounted = isBatchDone(batch) ? recorded : { ...recorded, ledger: chooseStore(observed, recorded.ledger) };
   const { snapshot, taken } = settle({
@@ -58,9 +61,12 @@ export function step(found: ObservedState, time: ReconcileTimer): Decision<Batch
     const hasRunFor = (ms: number) => time.hasPassed(start + ms);
     const storeWork = storeWorkOf(batch.spec, before);
     const maxSize = hasItemDirectories(batch.spec) ? maxChunkDirectories : undefined;
+    // Two chunks that fetch a branch could get different commits.
+    const maxChunks = isMovable(batch.spec.source) ? 1 : undefined;
+    const parallelism = parallelismOf(batch.spec, runtime, before, hasRunFor);
     ledger = storeWork
       ? assignStoreWork(before, time)
-      : assignChunks(before, parallelismOf(batch.spec, runtime, before, hasRunFor), elapsedMs, time, maxSize);
+      : assignChunks(before, parallelism, elapsedMs, time, { maxSize, maxChunks });
     const build = buildChunk(batch, runtime, {
       attempt: nextStatus.attempt ?? 1,
       sliceMs: timeSliceMs(before, elapsedMs),
@@ -71,8 +77,14 @@ export function step(found: ObservedState, time: ReconcileTimer): Decision<Batch
     const create = (chunk: Chunk): Effect => ({ type: "create", number: chunk.number, run: build(chunk) });
     effects.push(...ledger.chunks.slice(before.chunks.length).map(create));
   }
-  const status = withKstatus("Batch", report(observed, nextStatus, ledger, now), now);
+  const status = withKstatus("Batch", report(observed, { ...nextStatus, ...(commit && { commit }) }, ledger, now), now);
   return { changed: !jsonEqual(old, status), status, effects: [...effects, ...cleanUp(observed, nextStatus, ledger)] };
+}
+
+/** A Run reports its commit before it runs any item, so the commit is recorded no later than the first result. */
+function commitOf({ batch: { status }, runs }: ObservedState): string | undefined {
+  const reported = status?.ledger?.chunks.map(({ number }) => runs.get(number)?.status?.commit);
+  return status?.commit ?? reported?.find((commit) => commit !== undefined);
 }
 
 /** Cancels the chunks that must not run, and deletes the Runs that the ledger no longer needs. */

@@ -82,6 +82,20 @@ def test_conflicting_files_are_kept_and_reported(tmp_path: Path) -> None:
     assert os.listdir(tmp_path / "elsewhere") == []
 
 
+def test_the_files_of_a_failed_item_are_saved_apart(tmp_path: Path) -> None:
+    with connect() as cluster:
+        results = list(cluster.map(2, script='printf "$1" > report; exit "$1"', output_dir=tmp_path))
+    assert [result.files is None for result in results] == [False, True]
+    assert [(tmp_path / path).read_text() for path in ("report", ".kruntimes/failed-item-1/report")] == ["0", "1"]
+
+
+def test_a_batch_without_items_succeeds(tmp_path: Path) -> None:
+    with connect() as cluster:
+        assert list(cluster.map(LocalFiles(tmp_path), args=["false"])) == []
+        ended = cluster.wait_for_batch(cluster.submit_batch([], args=["false"]).name)
+    assert (ended.phase, ended.completions) == ("Succeeded", 0)
+
+
 def test_an_input_with_a_newline_in_its_name_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "a\nb").touch()
     with connect() as cluster, pytest.raises(BatchFilesError, match="rename the file"):
