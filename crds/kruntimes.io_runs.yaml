@@ -398,13 +398,14 @@ spec:
                                   message: exactly one of inline, upload and artifact must be set
                                 - rule: "!has(self.artifact) || !has(self.format)"
                                   message: format cannot be combined with artifact
+                                - rule: "!has(self.allowEmpty) || has(self.artifact)"
+                                  message: allowEmpty requires artifact
                                 - rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')"
                                   message: contents requires the format Files
                               properties:
                                 inline:
                                   description: The items, one per line.
                                   type: string
-                                  minLength: 1
                                   maxLength: 262144
                                 upload:
                                   description: A file with one item per line that was uploaded to the Runtime's artifact store.
@@ -530,6 +531,9 @@ spec:
                                       type: integer
                                       format: int64
                                       minimum: 1
+                                allowEmpty:
+                                  description: If true, an `artifact` without items is not an error. Defaults to false.
+                                  type: boolean
                                 format:
                                   description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                                   type: string
@@ -575,7 +579,7 @@ spec:
                               minimum: 0
                               maximum: 100
                             keepFiles:
-                              description: If true, each item runs in a separate working directory. If the item succeeds, the files that it has created or changed there are stored with its result.
+                              description: If true, each item runs in a separate working directory. The files that it has created or changed there are stored with its result.
                               type: boolean
                             interpreter:
                               description: Command that runs a script that has no shebang line.
@@ -1822,7 +1826,6 @@ spec:
                       type: object
                       required:
                         - completions
-                        - items
                       properties:
                         completions:
                           description: Number of items.
@@ -1830,20 +1833,21 @@ spec:
                           format: int32
                           minimum: 0
                         items:
-                          description: The stored list.
+                          description: The stored list, unless it is empty.
                           type: object
                           x-kubernetes-validations:
                             - rule: "has(self.artifact) ? !has(self.inline) && !has(self.upload) : has(self.inline) != has(self.upload)"
                               message: exactly one of inline, upload and artifact must be set
                             - rule: "!has(self.artifact) || !has(self.format)"
                               message: format cannot be combined with artifact
+                            - rule: "!has(self.allowEmpty) || has(self.artifact)"
+                              message: allowEmpty requires artifact
                             - rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')"
                               message: contents requires the format Files
                           properties:
                             inline:
                               description: The items, one per line.
                               type: string
-                              minLength: 1
                               maxLength: 262144
                             upload:
                               description: A file with one item per line that was uploaded to the Runtime's artifact store.
@@ -1969,6 +1973,9 @@ spec:
                                   type: integer
                                   format: int64
                                   minimum: 1
+                            allowEmpty:
+                              description: If true, an `artifact` without items is not an error. Defaults to false.
+                              type: boolean
                             format:
                               description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                               type: string

@@ -19,9 +19,7 @@ export const maxPackedLength = 500_000;
 
 export const Items = Type.Object(
   {
-    inline: Type.Optional(
-      Type.String({ description: "The items, one per line.", maxLength: maxInlineItemsBytes }),
-    ),
+    inline: Type.Optional(Type.String({ description: "The items, one per line.", maxLength: maxInlineItemsBytes })),
     upload: Type.Optional(
       Type.Object(UploadRef.properties, {
         description: "A file with one item per line that was uploaded to the Runtime's artifact store.",
@@ -68,7 +66,10 @@ export const Items = Type.Object(
 export type Items = Static<typeof Items>;
 
 export const ListedItems = Type.Object(
-  { completions: Amount("Number of items."), items: Type.Optional(Described(Items, "The stored list, unless it is empty.")) },
+  {
+    completions: Amount("Number of items."),
+    items: Type.Optional(Described(Items, "The stored list, unless it is empty.")),
+  },
   { description: "The items that were found in `items.artifact`." },
 );
 export type ListedItems = Static<typeof ListedItems>;

@@ -43,7 +43,10 @@ export async function readErrorLines(batch: Batch | string, context: ClientConte
     const errors = await readBatchErrors(found, context, timeout.signal);
     if (errors.groups.length === 0 && timeout.signal.aborted) throw new Error("the request timed out");
     const command = fetchFilesCommand(errors.groups, found.metadata.name, namespace);
-    return [...errorLines(errors), ...(command ? [`  To fetch the files of the failed items, use \`${command}\`.`] : [])];
+    return [
+      ...errorLines(errors),
+      ...(command ? [`  To fetch the files of the failed items, use \`${command}\`.`] : []),
+    ];
   } catch (error) {
     return [`  the errors of the items could not be read: ${printable(errorMessage(error))}`];
   } finally {

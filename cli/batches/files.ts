@@ -1,8 +1,8 @@
 /** The local files of `krt map` and `krt batch results`. */
 import { linesOf } from "#api/batches/children.ts";
 import { BatchFilesError } from "#sdk/batches/batches.ts";
-import { type FoundFiles, findFiles } from "#sdk/batches/input-files.ts";
 import { failedItemDirectory } from "#sdk/batches/failed-files.ts";
+import { type FoundFiles, findFiles } from "#sdk/batches/input-files.ts";
 import type { OutputFolder } from "#sdk/batches/output-folder.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -41,7 +41,9 @@ export async function readInputFiles(flags: FileFlags & ItemFlags, env: Environm
 export function reportSaved(folder: OutputFolder, directory: string, { err }: Environment): boolean {
   err.write(`Saved ${fileCount(folder.count)} in ${directory}\n`);
   if (folder.failedCount > 0)
-    err.write(`Saved ${fileCount(folder.failedCount)} of failed items in ${directory}/${failedItemDirectory("INDEX")}\n`);
+    err.write(
+      `Saved ${fileCount(folder.failedCount)} of failed items in ${directory}/${failedItemDirectory("INDEX")}\n`,
+    );
   if (folder.problem !== undefined) err.write(`krt: ${folder.problem}\n`);
   return folder.problem === undefined;
 }

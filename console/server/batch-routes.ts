@@ -7,6 +7,7 @@ import { batches } from "#api/resources.ts";
 import { addRoute } from "#process/routes.ts";
 import { readBatchErrors } from "#sdk/batch-errors.ts";
 import { changeBatch, retryBatch } from "#sdk/batches/batches.ts";
+import { pick } from "#sdk/pick.ts";
 import { requestFromStore } from "#sdk/source/upload.ts";
 import type { Clock, Random } from "#system/ports.ts";
 import { formatIndexes, lowest } from "#util/index-set.ts";
@@ -122,8 +123,8 @@ export function addBatchRoutes(
         for (const line of page.results.split("\n").filter(Boolean)) {
           const { stdout: _stdout, outputs: _outputs, stderr = "", ...result } = JSON.parse(line) as ItemResult;
           // The list of an item's files can have megabytes.
-          delete result.error?.files;
-          failures.push({ ...result, stderr: stderr.slice(-maxOutputLength) });
+          const error = result.error && pick(result.error, "reason", "message", "item");
+          failures.push({ ...result, ...(error && { error }), stderr: stderr.slice(-maxOutputLength) });
         }
       }
       return failures;

@@ -23,7 +23,9 @@ export class ReplacedLinks {
 
   lines(): string[] {
     const more = this.#count - maxNamedLinks;
-    return more > 0 ? [...this.#lines, `${this.#label}: ${more} more symbolic links are stored as copies`] : this.#lines;
+    return more > 0
+      ? [...this.#lines, `${this.#label}: ${more} more symbolic links are stored as copies`]
+      : this.#lines;
   }
 }
 

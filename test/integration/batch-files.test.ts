@@ -113,7 +113,11 @@ test("only the files of the last attempt are kept, and each attempt gets its inp
     backoffLimitPerIndex: 1,
   });
   expect(results).toMatchObject([{ error: { item: "broken" } }, { attempts: 2 }]);
-  expect(await contentsOf(outputDir)).toEqual({ "flaky.out": "2", ".kruntimes/failed-item-0/broken.out": "1", ".kruntimes/failed-item-0/partial": "" });
+  expect(await contentsOf(outputDir)).toEqual({
+    "flaky.out": "2",
+    ".kruntimes/failed-item-0/broken.out": "1",
+    ".kruntimes/failed-item-0/partial": "",
+  });
 });
 
 test("an item that leaves a link or a name that artifacts do not allow fails, and keeps its other files", async () => {

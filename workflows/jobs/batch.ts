@@ -33,7 +33,14 @@ export const batchJob: JobKind<BatchWork> = {
 
 function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<BatchWork>> {
   yield;
-  const { run, items: list, itemsFrom: from, "allow-empty": allowEmpty = false, artifacts, ...rest }: JobBatch = job.batch ?? { run: "" };
+  const {
+    run,
+    items: list,
+    itemsFrom: from,
+    "allow-empty": allowEmpty = false,
+    artifacts,
+    ...rest
+  }: JobBatch = job.batch ?? { run: "" };
   const settings = {
     ...rest,
     ...(artifacts && { keepFiles: true, combine: true }),

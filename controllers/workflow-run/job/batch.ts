@@ -48,11 +48,15 @@ function waitOfBatch({ metadata, spec, status }: Batch, context: JobContext): Ch
   return { reason, message: `Batch ${metadata.name} is waiting for Runtime ${spec.runtime} (${reason})` };
 }
 
-function itemsOf(context: JobContext, { items, itemsFrom, allowEmpty }: BatchWork): { ok: true; items?: Items } | NotBuilt {
+function itemsOf(
+  context: JobContext,
+  { items, itemsFrom, allowEmpty }: BatchWork,
+): { ok: true; items?: Items } | NotBuilt {
   if (itemsFrom !== undefined) {
     const found = resolveReference(itemsFrom, "batch.itemsFrom", context.jobs, jobValuesOf(context));
     if ("ok" in found) return found;
-    if (found[0] !== undefined) return { ok: true, items: { artifact: found[0].ref, ...(allowEmpty && { allowEmpty }) } };
+    if (found[0] !== undefined)
+      return { ok: true, items: { artifact: found[0].ref, ...(allowEmpty && { allowEmpty }) } };
     return { ok: false, reason: "ArtifactMissing", message: "batch.itemsFrom names an input that was not set" };
   }
   if (items === undefined) return { ok: true };
@@ -61,7 +65,8 @@ function itemsOf(context: JobContext, { items, itemsFrom, allowEmpty }: BatchWor
   const list = listOfText(text.value);
   if ("problem" in list) return { ok: false, message: `batch.items ${list.problem}` };
   const { lines, format } = list;
-  if (lines === "" && !allowEmpty) return { ok: false, message: "batch.items is empty; to accept that, set batch.allow-empty to true" };
+  if (lines === "" && !allowEmpty)
+    return { ok: false, message: "batch.items is empty; to accept that, set batch.allow-empty to true" };
   // The last newline is removed, so that a list within the size limit stays within it.
   return { ok: true, items: { inline: lines.slice(0, -1), ...(format === "JSON" && { format }) } };
 }

@@ -96,7 +96,9 @@ async function runChunk(
   const artifact = spec.items?.artifact;
   try {
     if (artifact !== undefined) {
-      const listed = await withRequiredStore((opened) => listArtifact(opened, artifact, deps.artifactLimits.tree, spec.items));
+      const listed = await withRequiredStore((opened) =>
+        listArtifact(opened, artifact, deps.artifactLimits.tree, spec.items),
+      );
       attempt.chunk = { ...noItems, listed };
       return { type: "EXIT", exitCode: 0 };
     }

@@ -9,8 +9,8 @@ import type { ItemFile } from "#api/gateway/batches.ts";
 import type { Files } from "#files/port.ts";
 import type { ReserveSpace } from "#files/space.ts";
 import { readFile } from "#runtime/artifacts/collect.ts";
-import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
 import { ReplacedLinks } from "#runtime/artifacts/replaced-links.ts";
+import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
 import { type TreeEntry, walkArtifact } from "#runtime/artifacts/walk.ts";
 import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { type InputFile, parseInputFile, readInputs } from "#stores/batch-inputs.ts";
@@ -41,6 +41,13 @@ export interface DirectoriesContext {
 interface FinishedDirectory {
   readonly index: number;
   readonly hasFailed: boolean;
+}
+
+interface KeptFiles {
+  readonly kept: ItemFile[];
+  readonly links: ReplacedLinks;
+  /** The first reason why a file could not be stored. */
+  readonly problem: string | undefined;
 }
 
 /** A segment takes no more items when its lists of files have this size, which limits the agent's memory. */
@@ -151,61 +158,68 @@ export class ItemDirectories {
     });
   }
 
-  async *#contentsOf(items: readonly FinishedDirectory[], segment: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
-    const { files, root, limits, maxFailedBytes, reveals, sourceLinks } = this.#context;
-    const description = "the item's directory";
-    let position = 0;
+  async *#contentsOf(items: readonly FinishedDirectory[], number: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
+    const { limits, sourceLinks } = this.#context;
+    const segment = { number, position: 0 };
+    const sourceProblem = await sourceLinks?.checkUnchanged().then(() => undefined, problemOf);
     let listBytes = 0;
-    let sourceCheck: Promise<void> | undefined;
-    for (const { index, hasFailed } of items) {
-      if (position >= limits.bytes || listBytes >= fullListBytes) return;
-      const directory = `${root}/${index}`;
-      const kept: ItemFile[] = [];
-      const budget = new PathBudget(maxItemPathBytes);
-      const links = new ReplacedLinks("kruntimes");
-      const maxPosition = position + maxFailedBytes;
-      let problem: string | undefined;
-      const onInvalid = (error: unknown) => {
-        if (!(error instanceof ArtifactInvalidError)) throw error;
-        problem ??= error.message;
-      };
-      try {
-        if (sourceLinks !== undefined) {
-          sourceCheck ??= sourceLinks.checkUnchanged();
-          await sourceCheck.catch(onInvalid);
-          await mapArtifactErrors(description, () => sourceLinks.removeFrom(directory));
-        }
-        const rules = { ...limits, entries: maxItemEntries, onInvalid };
-        for await (const entry of walkArtifact(files, directory, rules, description)) {
-          const { path, source, type, info } = entry;
-          links.add(entry);
-          if (type === "Directory" || this.#isUnchangedInput(index, entry)) continue;
-          if (hasFailed && position + info.sizeBytes > maxPosition) continue;
-          if (reveals(path)) {
-            problem ??= "the name of a file contains the value of a Secret";
-            continue;
-          }
-          budget.take(path);
-          const offset = position;
-          const hash = createHash("sha256");
-          for await (const bytes of readFile(files, `${directory}/${source}`, description, info.sizeBytes)) {
-            hash.update(bytes);
-            position += bytes.length;
-            yield bytes;
-          }
-          const executable = (info.mode & 0o111) !== 0 && { executable: true };
-          const digest = `sha256:${hash.digest("hex")}`;
-          kept.push({ path, sizeBytes: position - offset, digest, ...executable, segment, offset });
-        }
-      } catch (error) {
-        onInvalid(error);
-      }
+    for (const item of items) {
+      if (segment.position >= limits.bytes || listBytes >= fullListBytes) return;
+      const { kept, links, problem: ownProblem } = yield* this.#filesOf(item, segment);
+      const problem = sourceProblem ?? ownProblem;
+      const outcome = problem === undefined ? { notices: links.lines() } : failure("FilesInvalid", problem);
       // A failed item keeps its own error, which must also remain the last line of its output.
-      const added = hasFailed ? {} : problem === undefined ? { notices: links.lines() } : failure("FilesInvalid", problem);
-      const end = { ...added, ...(kept.length > 0 && { files: kept }) };
+      const end = { ...(!item.hasFailed && outcome), ...(kept.length > 0 && { files: kept }) };
       listBytes += Buffer.byteLength(JSON.stringify(end));
       ends.push(end);
     }
+  }
+
+  /** Yields the contents of an item's files, and advances the position in the segment. */
+  async *#filesOf(
+    { index, hasFailed }: FinishedDirectory,
+    segment: { readonly number: number; position: number },
+  ): AsyncGenerator<Uint8Array, KeptFiles> {
+    const { files, root, limits, maxFailedBytes, reveals, sourceLinks } = this.#context;
+    const description = "the item's directory";
+    const directory = `${root}/${index}`;
+    const kept: ItemFile[] = [];
+    const budget = new PathBudget(maxItemPathBytes);
+    const links = new ReplacedLinks("kruntimes");
+    const maxPosition = hasFailed ? segment.position + maxFailedBytes : Number.POSITIVE_INFINITY;
+    let problem: string | undefined;
+    const onInvalid = (error: unknown) => {
+      const message = problemOf(error);
+      problem ??= message;
+    };
+    try {
+      await mapArtifactErrors(description, async () => sourceLinks?.removeFrom(directory));
+      const rules = { ...limits, entries: maxItemEntries, onInvalid };
+      for await (const entry of walkArtifact(files, directory, rules, description)) {
+        const { path, source, type, info } = entry;
+        const offset = segment.position;
+        links.add(entry);
+        if (type === "Directory" || this.#isUnchangedInput(index, entry) || offset + info.sizeBytes > maxPosition)
+          continue;
+        if (reveals(path)) {
+          problem ??= "the name of a file contains the value of a Secret";
+          continue;
+        }
+        budget.take(path);
+        const hash = createHash("sha256");
+        for await (const bytes of readFile(files, `${directory}/${source}`, description, info.sizeBytes)) {
+          hash.update(bytes);
+          segment.position += bytes.length;
+          yield bytes;
+        }
+        const executable = (info.mode & 0o111) !== 0 && { executable: true };
+        const digest = `sha256:${hash.digest("hex")}`;
+        kept.push({ path, sizeBytes: segment.position - offset, digest, ...executable, segment: segment.number, offset });
+      }
+    } catch (error) {
+      onInvalid(error);
+    }
+    return { kept, links, problem };
   }
 
   /**
@@ -220,6 +234,12 @@ export class ItemDirectories {
       info.changedAt <= (this.#stagedAt.get(index) ?? 0)
     );
   }
+}
+
+/** Returns the message of an error that an item has caused, and throws any other error. */
+function problemOf(error: unknown): string {
+  if (error instanceof ArtifactInvalidError) return error.message;
+  throw error;
 }
 
 /** Joins small chunks, because each chunk costs a call of the store or the compressor. */

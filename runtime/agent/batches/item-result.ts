@@ -32,7 +32,10 @@ const decoded = (bytes: string): string => (isAscii(bytes) ? bytes : Buffer.from
 
 /** Truncated output is not checked, because the cut can be in the middle of a character. */
 const hasInvalidUtf8 = (printed: ItemOutput | undefined): boolean =>
-  printed !== undefined && printed.tail === undefined && !isAscii(printed.bytes) && !isUtf8(Buffer.from(printed.bytes, "latin1"));
+  printed !== undefined &&
+  printed.tail === undefined &&
+  !isAscii(printed.bytes) &&
+  !isUtf8(Buffer.from(printed.bytes, "latin1"));
 
 export const failure = (reason: NonNullable<ItemEnd["error"]>["reason"], message: string): ItemEnd => ({
   error: { reason, message },

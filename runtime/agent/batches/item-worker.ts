@@ -170,7 +170,10 @@ export class ItemWorker {
       this.#progressAt = this.#context.deps.clock.monotonic();
       this.#watchTime();
     }
-    const unpaired = [...stdout, ...stderr].reduce((sum, { bytes, tail = "", note }) => sum + bytes.length + tail.length + note.length + 64, 0);
+    const unpaired = [...stdout, ...stderr].reduce(
+      (sum, { bytes, tail = "", note }) => sum + bytes.length + tail.length + note.length + 64,
+      0,
+    );
     if (unpaired > maxUnpairedBytes) this.#killOutOfSync();
     // Reading on would let the worker produce more results than the chunk can hold, before it sees the request to stop.
     await this.#stopping;

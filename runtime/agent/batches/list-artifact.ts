@@ -21,7 +21,12 @@ interface List extends Pick<Items, "format" | "contents"> {
 }
 
 /** @throws ArtifactInvalidError if the artifact is not a valid list; the errors of the store */
-export async function listArtifact(store: ArtifactStore, ref: ArtifactRef, limits: TreeLimits, { allowEmpty }: Pick<Items, "allowEmpty"> = {}): Promise<ListedItems> {
+export async function listArtifact(
+  store: ArtifactStore,
+  ref: ArtifactRef,
+  limits: TreeLimits,
+  { allowEmpty }: Pick<Items, "allowEmpty"> = {},
+): Promise<ListedItems> {
   async function put(bytes: Buffer): Promise<UploadRef> {
     const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
     await store.put(uploadTarget(store, digest), only(bytes), { maxBytes: maxUploadBytes });

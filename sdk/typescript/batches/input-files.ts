@@ -90,7 +90,8 @@ export function findFiles(patterns: readonly string[], outputDir?: string, baseD
     matches = 0;
     walk(root, root, segments.slice(first).filter(Boolean));
     // An empty directory is normal on a day without data, but a pattern without matches is often a mistake.
-    if (matches === 0 && info === undefined) throw new Error("no files were found; hidden files count only if you specify them");
+    if (matches === 0 && info === undefined)
+      throw new Error("no files were found; hidden files count only if you specify them");
     return root;
   }
 

@@ -114,7 +114,10 @@ export const batches: Column = {
 
     const [mapped, jobs] = await Promise.all([
       f.krt(["map", "--file", await f.write("work.sh", run), "--output-dir", f.path("map")], withInput("good\nbad\n")),
-      runJobs(f, "flow", { each: batchJob({ items: "good\nbad", run }), after: { ...readerOf("each"), if: "always()" } }),
+      runJobs(f, "flow", {
+        each: batchJob({ items: "good\nbad", run }),
+        after: { ...readerOf("each"), if: "always()" },
+      }),
       sdk.submitBatch(1, { code, keepFiles: true }, { name: "handler" }),
       sdk.submitBatch(1, { script: slow, keepFiles: true, itemTimeout: "2s" }, { name: "slow" }),
     ]);
@@ -179,7 +182,11 @@ export const batches: Column = {
     const password = { valueFrom: { secretKeyRef: { name: "database", key: "password" } } };
     const region = { valueFrom: { configMapKeyRef: { name: "settings", key: "region" } } };
     const resources = { requests: { memory: "256Mi" } };
-    const job = { ...batchJob({ completions: 1, run: script }), env: { PASSWORD: password, REGION: region }, resources };
+    const job = {
+      ...batchJob({ completions: 1, run: script }),
+      env: { PASSWORD: password, REGION: region },
+      resources,
+    };
 
     const running = runJobs(f, "flow", { each: job });
 
@@ -193,7 +200,10 @@ export const batches: Column = {
     await f.runtime();
     const sdk = await f.sdk();
     const empty = { "allow-empty": true, run: "exit 1" };
-    const from = (name: string) => ({ ...batchJob({ ...empty, itemsFrom: `jobs.list.artifacts.${name}` }), needs: "list" });
+    const from = (name: string) => ({
+      ...batchJob({ ...empty, itemsFrom: `jobs.list.artifacts.${name}` }),
+      needs: "list",
+    });
     const jobs = await runJobs(f, "quiet", {
       list: { "runs-on": "bash", steps: [{ run: 'cd "$KRUNTIME_ARTIFACTS_DIR"; touch file; mkdir directory' }] },
       inline: batchJob({ ...empty, items: "[]" }),
@@ -267,7 +277,11 @@ export const batches: Column = {
     await f.runtime();
     const sdk = await f.sdk();
     await sdk.submitBatch(2, { script: 'touch file; exit "$1"', keepFiles: true }, { name: "finished" });
-    await sdk.submitBatch({ files: await f.write("a", "input") }, { args: ["cat"], suspend: true }, { name: "waiting" });
+    await sdk.submitBatch(
+      { files: await f.write("a", "input") },
+      { args: ["cat"], suspend: true },
+      { name: "waiting" },
+    );
     await sdk.waitForBatch("finished");
 
     await f.applyRetention();

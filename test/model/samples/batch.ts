@@ -7,7 +7,15 @@ const failure = { message, reason: "PodDeleted", isInvalid: false, inARow: 2 };
 
 export const batchSamples: Samples<BatchEvent> = {
   CREATED: [{ type: "CREATED", now: at(1) }],
-  ITEMS_SEEN: [{}, { failed: 1 }, { failed: 2 }, { pending: 1 }, { activeChunks: 1 }, { total: 0 }, { total: 0, activeChunks: 1 }].map((items) => ({
+  ITEMS_SEEN: [
+    {},
+    { failed: 1 },
+    { failed: 2 },
+    { pending: 1 },
+    { activeChunks: 1 },
+    { total: 0 },
+    { total: 0, activeChunks: 1 },
+  ].map((items) => ({
     type: "ITEMS_SEEN",
     total: 2,
     pending: 0,

@@ -282,7 +282,7 @@ spec:
                   minimum: 0
                   maximum: 100
                 keepFiles:
-                  description: If true, each item runs in a separate working directory. If the item succeeds, the files that it has created or changed there are stored with its result.
+                  description: If true, each item runs in a separate working directory. The files that it has created or changed there are stored with its result.
                   type: boolean
                 items:
                   description: List of items. If not set, the items are the indexes, starting at 0.
@@ -292,13 +292,14 @@ spec:
                       message: exactly one of inline, upload and artifact must be set
                     - rule: "!has(self.artifact) || !has(self.format)"
                       message: format cannot be combined with artifact
+                    - rule: "!has(self.allowEmpty) || has(self.artifact)"
+                      message: allowEmpty requires artifact
                     - rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')"
                       message: contents requires the format Files
                   properties:
                     inline:
                       description: The items, one per line.
                       type: string
-                      minLength: 1
                       maxLength: 262144
                     upload:
                       description: A file with one item per line that was uploaded to the Runtime's artifact store.
@@ -424,6 +425,9 @@ spec:
                           type: integer
                           format: int64
                           minimum: 1
+                    allowEmpty:
+                      description: If true, an `artifact` without items is not an error. Defaults to false.
+                      type: boolean
                     format:
                       description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                       type: string
@@ -456,7 +460,7 @@ spec:
                 completions:
                   description: Number of items. With `items.inline`, it defaults to the number of lines. With `items.artifact`, it must not be set.
                   type: integer
-                  minimum: 1
+                  minimum: 0
                   maximum: 1000000
                 maxFailedIndexes:
                   description: The Batch stops when more than this number of items have failed. If not set, all items run.
@@ -912,6 +916,10 @@ spec:
                   type: integer
                   format: int32
                   minimum: 0
+                commit:
+                  description: ID of the commit that all items run, also in later attempts, if `spec.source` names a branch or a tag of a Git repository.
+                  type: string
+                  maxLength: 64
                 completions:
                   description: Number of items.
                   type: integer
@@ -1031,7 +1039,6 @@ spec:
                       type: object
                       required:
                         - completions
-                        - items
                       properties:
                         completions:
                           description: Number of items.
@@ -1039,20 +1046,21 @@ spec:
                           format: int32
                           minimum: 0
                         items:
-                          description: The stored list.
+                          description: The stored list, unless it is empty.
                           type: object
                           x-kubernetes-validations:
                             - rule: "has(self.artifact) ? !has(self.inline) && !has(self.upload) : has(self.inline) != has(self.upload)"
                               message: exactly one of inline, upload and artifact must be set
                             - rule: "!has(self.artifact) || !has(self.format)"
                               message: format cannot be combined with artifact
+                            - rule: "!has(self.allowEmpty) || has(self.artifact)"
+                              message: allowEmpty requires artifact
                             - rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')"
                               message: contents requires the format Files
                           properties:
                             inline:
                               description: The items, one per line.
                               type: string
-                              minLength: 1
                               maxLength: 262144
                             upload:
                               description: A file with one item per line that was uploaded to the Runtime's artifact store.
@@ -1178,6 +1186,9 @@ spec:
                                   type: integer
                                   format: int64
                                   minimum: 1
+                            allowEmpty:
+                              description: If true, an `artifact` without items is not an error. Defaults to false.
+                              type: boolean
                             format:
                               description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                               type: string

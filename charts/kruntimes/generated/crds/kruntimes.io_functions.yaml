@@ -432,13 +432,14 @@ spec:
                                           message: exactly one of inline, upload and artifact must be set
                                         - rule: "!has(self.artifact) || !has(self.format)"
                                           message: format cannot be combined with artifact
+                                        - rule: "!has(self.allowEmpty) || has(self.artifact)"
+                                          message: allowEmpty requires artifact
                                         - rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')"
                                           message: contents requires the format Files
                                       properties:
                                         inline:
                                           description: The items, one per line.
                                           type: string
-                                          minLength: 1
                                           maxLength: 262144
                                         upload:
                                           description: A file with one item per line that was uploaded to the Runtime's artifact store.
@@ -564,6 +565,9 @@ spec:
                                               type: integer
                                               format: int64
                                               minimum: 1
+                                        allowEmpty:
+                                          description: If true, an `artifact` without items is not an error. Defaults to false.
+                                          type: boolean
                                         format:
                                           description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                                           type: string
@@ -609,7 +613,7 @@ spec:
                                       minimum: 0
                                       maximum: 100
                                     keepFiles:
-                                      description: If true, each item runs in a separate working directory. If the item succeeds, the files that it has created or changed there are stored with its result.
+                                      description: If true, each item runs in a separate working directory. The files that it has created or changed there are stored with its result.
                                       type: boolean
                                     interpreter:
                                       description: Command that runs a script that has no shebang line.

@@ -768,8 +768,11 @@ spec:
                             description: Artifact that has the items, as `inputs.NAME` or `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.
                             type: string
                             maxLength: 512
+                          allow-empty:
+                            description: If true, a list without items succeeds instead of failing the job. Defaults to false.
+                            type: boolean
                           artifacts:
-                            description: "If true, each item runs in a separate working directory, and the job has two artifacts: `results.jsonl` has the result of each item, and `files` has the files that the items created or changed."
+                            description: "If true, each item runs in a separate working directory, and the job has two artifacts: `results.jsonl` has the result of each item, and `files` has the files that the successful items created or changed."
                             type: boolean
                           completions:
                             description: Number of indexes to use as the items.

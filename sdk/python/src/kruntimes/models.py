@@ -350,6 +350,8 @@ class ItemError:
     """A human-readable explanation."""
     item: str | None = None
     """The first 256 characters of the item."""
+    files: tuple[ItemFile, ...] | None = None
+    """The files that the item's last attempt left. They may be incomplete."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:
@@ -358,6 +360,7 @@ class ItemError:
             reason=value["reason"],
             message=value["message"],
             item=value.get("item"),
+            files=None if value.get("files") is None else tuple(ItemFile.from_json(item) for item in value["files"]),
         )
 
 
@@ -420,7 +423,7 @@ class ItemResult:
     input: str | None = None
     """The path of the item's input file, if the items are files."""
     files: tuple[ItemFile, ...] | None = None
-    """The files that were kept, if there are any."""
+    """The files that were kept, if the item succeeded."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:

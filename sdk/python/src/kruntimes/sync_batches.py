@@ -61,6 +61,7 @@ class BatchMethods(Feature):
         hour after it ends, unless `spec` sets `ttlSecondsAfterFinished`.
 
         With `output_dir`, the files that an item creates or changes are saved in that directory before its result is yielded.
+        The files of a failed item are saved in `.kruntimes/failed-item-INDEX` there.
         If two items write different files with one path, `BatchFilesError` is raised after the last result.
 
         Raises `BatchStoppedError` after the last result if some items did not run, and `StatusError` with the code 409
@@ -260,7 +261,10 @@ class BatchMethods(Feature):
             "completions": count,
             "items": None if lines is None else {"format": "JSON", **_stored(lines, send)},
         }
-        if files:
+        if count == 0:
+            # Earlier releases of this SDK cannot read a Batch that has neither completions nor items.
+            fields["items"] = {"inline": ""}
+        elif files:
             fields["items"] = _stored_files(files, send)
         return merged(fields, spec), files.annotations if files else {}
 
