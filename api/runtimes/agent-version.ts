@@ -67,10 +67,6 @@ export const agentVersions = {
   workspaceSessions: 9,
   /** Reports `status.commit`, which keeps the replicas of a Function and the chunks of a Batch on one commit. */
   reportedCommits: 9,
-  /** Keeps the files of failed items and copies of linked files, and reads the files of items from a combined archive. */
-  itemFiles: 9,
-  /** Adds `items.allowEmpty`, and reports the commit of a Batch. */
-  batchSources: 9,
   current: 9,
 } as const;
 

@@ -77,7 +77,7 @@ export const batches: Column = {
     await f.runtime();
     const script = `echo "$1" | tee "$1.txt" >&2
       case $1 in
-        memory) head -c 90M /dev/zero | tr '\\0' x | { read -r all; sleep 120; } ;;
+        memory) dd if=/dev/zero bs=60M count=1 | sleep 120 ;;
         processes) for n in $(seq 60); do sleep 120 & done; wait ;;
         disk) head -c 5M /dev/zero > large; sleep 120 ;;
       esac`;
@@ -128,7 +128,7 @@ export const batches: Column = {
     f.expect(jobs.after?.outputs).toEqual({ seen: "2 report.txt" });
     await resultsOf(f, jobs.each?.batchName ?? "", "job");
     f.expect(await filesIn(f, "job")).toEqual(saved);
-    f.expect((await f.krt("workflow watch flow")).err).toMatch(/FATAL.*--failed .*--output-dir/s);
+    f.expect((await f.krt("workflow watch flow")).out).toMatch(/FATAL.*--failed .*--output-dir/s);
     const files = [{ path: "report.txt" }];
     f.expect(await resultsOf(f, "handler")).toMatchObject([
       { error: { reason: "HandlerFailed", files }, stderr: f.expect.stringMatching(/^first.*was left out.*FATAL/s) },
