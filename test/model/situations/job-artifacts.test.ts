@@ -131,6 +131,7 @@ const consumers = {
   step: (from) => downloading({ from, path: "a" }),
   call: (from) => ({ needs: ["left"], uses: "custom", with: { x: "1", file: { from } } }),
   batch: (from) => ({ needs: ["left"], "runs-on": "bash", batch: { itemsFrom: from, run: "true" } }),
+  "batch with allow-empty": (from) => ({ needs: ["left"], "runs-on": "bash", batch: { itemsFrom: from, "allow-empty": true, run: "true" } }),
 } satisfies Record<string, (from: string) => JobSpec>;
 
 const references = {
@@ -149,7 +150,7 @@ testCombinations(
     const [from, error] = references[reference];
     const inputs = { x: {}, file: { type: "artifact" }, omitted: { type: "artifact" } } as const;
     const jobs = { left: producer, build: consumers[consumer](from) };
-    const lacksItems = consumer === "batch" && reference === "an omitted input";
+    const lacksItems = consumer.startsWith("batch") && reference === "an omitted input";
     return {
       statechart: consumer === "step" ? "job" : "job-workflow",
       status: waiting,

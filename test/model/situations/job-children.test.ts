@@ -31,6 +31,7 @@ const batches = {
     undefined,
   ],
   "a variable with several entries": [batch(undefined, { env: { A: "B=1\nC=2" } }), undefined],
+  "no items, with allow-empty": [batch({ items: "[]", "allow-empty": true }), undefined],
   "invalid items": [batch({ items: invalid }), "batch.items: "],
   "broken JSON": [batch({ items: "['a'${{ run.name }}" }), "batch.items starts like a JSON array"],
   "no items": [batch({ items: "${{ run.workflow }}" }), "batch.items is empty"],
