@@ -4,7 +4,6 @@ import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { withArchive } from "#kube/archive-client.ts";
 import { type BatchErrors, type ErrorGroup, readBatchErrors } from "#sdk/batch-errors.ts";
-import { fetchFilesCommand } from "#sdk/batches/failed-files.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { printable } from "#sdk/text.ts";
 import type { Failure } from "#sdk/workflows/failures.ts";
@@ -42,11 +41,9 @@ export async function readErrorLines(batch: Batch | string, context: ClientConte
       typeof batch === "string" ? await withArchive(client).of(batches).get({ namespace, name: batch }) : batch;
     const errors = await readBatchErrors(found, context, timeout.signal);
     if (errors.groups.length === 0 && timeout.signal.aborted) throw new Error("the request timed out");
-    const command = fetchFilesCommand(errors.groups, found.metadata.name, namespace);
-    return [
-      ...errorLines(errors),
-      ...(command ? [`  To fetch the files of the failed items, use \`${command}\`.`] : []),
-    ];
+    const hasFiles = errors.groups.some(({ examples }) => examples.some(({ files }) => files !== undefined));
+    const command = `krt batch results ${found.metadata.name} --failed -n ${namespace} --output-dir DIRECTORY`;
+    return [...errorLines(errors), ...(hasFiles ? [`  To fetch their files, use \`${command}\`.`] : [])];
   } catch (error) {
     return [`  the errors of the items could not be read: ${printable(errorMessage(error))}`];
   } finally {

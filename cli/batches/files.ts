@@ -1,9 +1,8 @@
 /** The local files of `krt map` and `krt batch results`. */
 import { linesOf } from "#api/batches/children.ts";
 import { BatchFilesError } from "#sdk/batches/batches.ts";
-import { failedItemDirectory } from "#sdk/batches/failed-files.ts";
 import { type FoundFiles, findFiles } from "#sdk/batches/input-files.ts";
-import type { OutputFolder } from "#sdk/batches/output-folder.ts";
+import { failedItemDirectory, type OutputFolder } from "#sdk/batches/output-folder.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";

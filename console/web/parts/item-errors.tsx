@@ -1,6 +1,5 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { ItemErrors } from "#console/protocol.ts";
-import { fetchFilesCommand } from "#sdk/batches/failed-files.ts";
 import { pathTo } from "../browser/api.ts";
 import { type Fetched, useFetched } from "../live/fetched.ts";
 
@@ -31,7 +30,7 @@ interface Props {
 /** The errors of a Batch's failed items, with one entry for each cause. */
 export function FailedItems({ namespace, batch, errors: { value, error }, failed }: Props) {
   const others = value?.groups.reduce((rest, { count }) => rest - count, failed) ?? 0;
-  const fetchFiles = fetchFilesCommand(value?.groups ?? [], batch, namespace);
+  const hasFiles = value?.groups.some(({ examples }) => examples.some(({ files }) => files !== undefined));
   return (
     <section class="item-errors" aria-label="Failed items">
       <h2>Failed items</h2>
@@ -56,12 +55,8 @@ export function FailedItems({ namespace, batch, errors: { value, error }, failed
       <p class="dim">
         {others > 0 && `These groups do not include ${itemCount(others)}. `}
         To see every failed item, run <code>{`krt batch results ${batch} --failed -n ${namespace}`}</code>.
+        {hasFiles && " To fetch their files, add --output-dir."}
       </p>
-      {fetchFiles !== undefined && (
-        <p class="dim">
-          To fetch the files that they left, run <code>{fetchFiles}</code>.
-        </p>
-      )}
     </section>
   );
 }

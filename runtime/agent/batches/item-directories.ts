@@ -214,7 +214,14 @@ export class ItemDirectories {
         }
         const executable = (info.mode & 0o111) !== 0 && { executable: true };
         const digest = `sha256:${hash.digest("hex")}`;
-        kept.push({ path, sizeBytes: segment.position - offset, digest, ...executable, segment: segment.number, offset });
+        kept.push({
+          path,
+          sizeBytes: segment.position - offset,
+          digest,
+          ...executable,
+          segment: segment.number,
+          offset,
+        });
       }
     } catch (error) {
       onInvalid(error);

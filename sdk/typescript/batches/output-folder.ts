@@ -28,8 +28,10 @@ import type { ClientContext } from "#sdk/context.ts";
 import { requestFromStore, withRetries } from "#sdk/source/upload.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 import { BatchFilesError } from "./batches.ts";
-import { failedItemDirectory } from "./failed-files.ts";
 import { isAmbiguous, overwriteError } from "./inferred-base.ts";
+
+/** The files of a failed item are saved apart, so that they neither pass as results nor replace a local file. */
+export const failedItemDirectory = (index: number | "INDEX"): string => `${reservedDirectory}/failed-item-${index}`;
 
 /** After a retry, consecutive items alternate between a few segments. */
 const cachedPages = 4;

@@ -194,7 +194,8 @@ export const batches: Column = {
     await f.expect.poll(chunks).toMatchObject([{ spec: { resources } }]);
     await f.write("go");
     f.expect(await resultsOf(f, (await running).each?.batchName ?? "")).toMatchObject([{ stderr: "north 13 ***\n" }]);
-    const flags = "--env-from-secret PASSWORD=database:password --env-from-configmap REGION=settings:region --request memory=256Mi";
+    const flags =
+      "--env-from-secret PASSWORD=database:password --env-from-configmap REGION=settings:region --request memory=256Mi";
     const mapped = await f.krt(`map --name flags --count 1 ${flags} --file ${await f.write("work.sh", script)}`);
     f.expect(mapped).toMatchObject({ code: 0, err: "north 13 ***\n" });
     f.expect((await f.cluster.get(batchResource, "flags")).spec).toMatchObject({ resources });

@@ -131,7 +131,11 @@ const consumers = {
   step: (from) => downloading({ from, path: "a" }),
   call: (from) => ({ needs: ["left"], uses: "custom", with: { x: "1", file: { from } } }),
   batch: (from) => ({ needs: ["left"], "runs-on": "bash", batch: { itemsFrom: from, run: "true" } }),
-  "batch with allow-empty": (from) => ({ needs: ["left"], "runs-on": "bash", batch: { itemsFrom: from, "allow-empty": true, run: "true" } }),
+  "batch with allow-empty": (from) => ({
+    needs: ["left"],
+    "runs-on": "bash",
+    batch: { itemsFrom: from, "allow-empty": true, run: "true" },
+  }),
 } satisfies Record<string, (from: string) => JobSpec>;
 
 const references = {
