@@ -161,7 +161,12 @@ export class ItemWorker {
       const end = err?.note === String(item?.index) && this.#endIn(out);
       if (!end || item === undefined || err === undefined) return this.#killOutOfSync();
       const outputs = end.exitCode !== undefined && out.note.endsWith("o") ? await this.#outputs(item, end) : undefined;
-      if (this.#killResult !== undefined) return;
+      if (this.#killResult !== undefined) {
+        // The item timed out while its outputs were read, so it is reported when the worker has ended.
+        stdout.unshift(out);
+        stderr.unshift(err);
+        return;
+      }
       this.#finished++;
       this.#context.onItem(item, { ...end, ...outputs, stdout: out, stderr: err });
     }
@@ -223,7 +228,10 @@ export class ItemWorker {
     }
     const { breach } = exit;
     const isDiskFull = breach?.reason === "DiskLimitExceeded" || breach?.reason === "DiskPressure";
-    const stdout = joinOutput([...this.#unpaired.stdout, this.#streams.stdout.end()], maxItemOutputBytes);
+    const printed = [...this.#unpaired.stdout, this.#streams.stdout.end()];
+    // A worker can survive the signal, and run later items until it is killed.
+    const mayHaveContinued = this.#killResult !== undefined && !this.#hasEnded;
+    const stdout = joinOutput(mayHaveContinued ? printed.slice(0, 1) : printed, maxItemOutputBytes);
     const stderr = this.#unpaired.stderr[0] ?? this.#streams.stderr.end();
     const how = exit.signal === undefined ? `exited with code ${exit.exitCode}` : `was ended by ${exit.signal}`;
     if (!this.#isReady) {
