@@ -20,6 +20,11 @@ export const maxChunkDirectories = 1024;
 export const maxItemEntries = 10_000;
 /** The limit for the paths of the files that one item keeps, because its result lists them. */
 export const maxItemPathBytes = 2 * 1024 * 1024;
+/**
+ * The files of failed items are kept for their reports and dumps. With these limits, 1,000 items that crash among
+ * their temporary files take less than half of the included store.
+ */
+export const maxFailedFileBytes = { item: 4 * 1024 * 1024, chunk: 32 * 1024 * 1024 } as const;
 /** An agent holds the paths of a directory artifact in memory while it lists or combines them. */
 export const maxArtifactPathBytes = 16 * 1024 * 1024;
 /** An agent holds a list from an artifact in memory. */

@@ -119,7 +119,6 @@ async function runChunk(
           sourceLinks,
           batchUid,
           limits: deps.artifactLimits.tree,
-          maxFailedBytes: Math.min(deps.artifactLimits.artifactBytes, base.limits?.disk || Number.POSITIVE_INFINITY),
           reveals: revealing(attempt.log.secrets),
           reserve: context.pools.disk.reserver(signal),
           withStore: withRequiredStore,

@@ -4,7 +4,7 @@
 
 import { createHash } from "node:crypto";
 import type { UploadRef } from "#api/artifacts/upload-api.ts";
-import { maxItemEntries, maxItemPathBytes } from "#api/batches/limits.ts";
+import { maxFailedFileBytes, maxItemEntries, maxItemPathBytes } from "#api/batches/limits.ts";
 import type { ItemFile } from "#api/gateway/batches.ts";
 import type { Files } from "#files/port.ts";
 import type { ReserveSpace } from "#files/space.ts";
@@ -12,7 +12,7 @@ import { readFile } from "#runtime/artifacts/collect.ts";
 import { ReplacedLinks } from "#runtime/artifacts/replaced-links.ts";
 import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
 import { type TreeEntry, walkArtifact } from "#runtime/artifacts/walk.ts";
-import type { TreeLimits } from "#stores/artifact-limits.ts";
+import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { type InputFile, parseInputFile, readInputs } from "#stores/batch-inputs.ts";
 import { filesTarget } from "#stores/batch-results.ts";
 import { BlockReader } from "#stores/block-reader.ts";
@@ -30,8 +30,6 @@ export interface DirectoriesContext {
   readonly sourceLinks: SourceLinks | undefined;
   readonly batchUid: string;
   readonly limits: TreeLimits;
-  /** The files of a failed item that exceed this total are left out, so that a runaway item cannot fill the store. */
-  readonly maxFailedBytes: number;
   readonly reserve: ReserveSpace;
   /** Returns whether a name contains the value of a Secret. */
   reveals(name: string): boolean;
@@ -43,13 +41,21 @@ interface FinishedDirectory {
   readonly hasFailed: boolean;
 }
 
-interface KeptFiles {
-  readonly kept: ItemFile[];
+interface ListedFiles {
+  readonly entries: TreeEntry[];
   readonly links: ReplacedLinks;
-  /** The first reason why a file could not be stored. */
+  /** The first reason why a file cannot be stored. */
   readonly problem: string | undefined;
 }
 
+interface OpenSegment {
+  readonly number: number;
+  position: number;
+  /** The size of the files of failed items, in this segment and in the chunk's earlier segments. */
+  failedBytes: number;
+}
+
+const description = "the item's directory";
 /** A segment takes no more items when its lists of files have this size, which limits the agent's memory. */
 const fullListBytes = 8 * 1024 * 1024;
 /** Small files are joined into writes of this size. */
@@ -61,6 +67,7 @@ export class ItemDirectories {
   #contents: readonly UploadRef[] = [];
   /** When the input file of each item was complete at the latest, by the clock of the file system. */
   readonly #stagedAt = new Map<number, number>();
+  #failedBytes = 0;
 
   constructor(context: DirectoriesContext) {
     this.#context = context;
@@ -148,45 +155,58 @@ export class ItemDirectories {
    * Stores the files of items that have finished. An invalid file does not keep an item's other files from being stored.
    * @returns what to add to the result of each item. If the segment is full, the last items are missing.
    */
-  keep(items: readonly FinishedDirectory[], segment: number): Promise<ItemEnd[]> {
+  keep(items: readonly FinishedDirectory[], number: number): Promise<ItemEnd[]> {
     const { batchUid, limits, withStore } = this.#context;
     return withStore(async (store) => {
       const ends: ItemEnd[] = [];
+      const segment: OpenSegment = { number, position: 0, failedBytes: this.#failedBytes };
       const contents = joined(this.#contentsOf(items, segment, ends));
-      await store.put(filesTarget(batchUid, segment), contents, { maxBytes: 2 * limits.bytes });
+      await store.put(filesTarget(batchUid, number), contents, { maxBytes: 2 * limits.bytes });
+      this.#failedBytes = segment.failedBytes;
       return ends;
     });
   }
 
-  async *#contentsOf(items: readonly FinishedDirectory[], number: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
+  async *#contentsOf(
+    items: readonly FinishedDirectory[],
+    segment: OpenSegment,
+    ends: ItemEnd[],
+  ): AsyncGenerator<Uint8Array> {
     const { limits, sourceLinks } = this.#context;
-    const segment = { number, position: 0 };
     const sourceProblem = await sourceLinks?.checkUnchanged().then(() => undefined, problemOf);
     let listBytes = 0;
     for (const item of items) {
       if (segment.position >= limits.bytes || listBytes >= fullListBytes) return;
-      const { kept, links, problem: ownProblem } = yield* this.#filesOf(item, segment);
+      // The files are listed before any is stored, because an invalid file fails the item and so lowers its limit.
+      const { entries, links, problem: listProblem } = await this.#list(item);
+      const isLimited = item.hasFailed || (sourceProblem ?? listProblem) !== undefined;
+      const maxBytes = Math.min(maxFailedFileBytes.item, maxFailedFileBytes.chunk - segment.failedBytes);
+      const selected = isLimited ? smallestWithin(entries, maxBytes) : entries;
+      const start = segment.position;
+      const { kept, problem: readProblem } = yield* this.#read(item, selected, segment);
+      const ownProblem = listProblem ?? readProblem;
       const problem = sourceProblem ?? ownProblem;
+      if (item.hasFailed || problem !== undefined) segment.failedBytes += segment.position - start;
       const outcome = problem === undefined ? { notices: links.lines() } : failure("FilesInvalid", problem);
-      // A failed item keeps its own error, which must also remain the last line of its output.
-      const end = { ...(!item.hasFailed && outcome), ...(kept.length > 0 && { files: kept }) };
+      const omission = omissionOf(entries.length - selected.length, item.hasFailed ? ownProblem : undefined);
+      const end: ItemEnd = {
+        // A failed item keeps its own error, which must also remain the last line of its output.
+        ...(!item.hasFailed && outcome),
+        ...(kept.length > 0 && { files: kept }),
+        ...(omission !== undefined && { omission }),
+      };
       listBytes += Buffer.byteLength(JSON.stringify(end));
       ends.push(end);
     }
   }
 
-  /** Yields the contents of an item's files, and advances the position in the segment. */
-  async *#filesOf(
-    { index, hasFailed }: FinishedDirectory,
-    segment: { readonly number: number; position: number },
-  ): AsyncGenerator<Uint8Array, KeptFiles> {
-    const { files, root, limits, maxFailedBytes, reveals, sourceLinks } = this.#context;
-    const description = "the item's directory";
+  /** Lists the files that an item has created or changed. */
+  async #list({ index, hasFailed }: FinishedDirectory): Promise<ListedFiles> {
+    const { files, root, limits, reveals, sourceLinks } = this.#context;
     const directory = `${root}/${index}`;
-    const kept: ItemFile[] = [];
+    const entries: TreeEntry[] = [];
     const budget = new PathBudget(maxItemPathBytes);
     const links = new ReplacedLinks("kruntimes");
-    const maxPosition = hasFailed ? segment.position + maxFailedBytes : Number.POSITIVE_INFINITY;
     let problem: string | undefined;
     const onInvalid = (error: unknown) => {
       const message = problemOf(error);
@@ -194,20 +214,43 @@ export class ItemDirectories {
     };
     try {
       await mapArtifactErrors(description, async () => sourceLinks?.removeFrom(directory));
-      const rules = { ...limits, entries: maxItemEntries, onInvalid };
+      // A huge file of a failed item is left out anyway, and must not end the walk before the item's report.
+      const bytes = hasFailed ? Number.POSITIVE_INFINITY : limits.bytes;
+      const rules = { ...limits, bytes, entries: maxItemEntries, onInvalid };
       for await (const entry of walkArtifact(files, directory, rules, description)) {
-        const { path, source, type, info } = entry;
-        const offset = segment.position;
         links.add(entry);
-        if (type === "Directory" || this.#isUnchangedInput(index, entry) || offset + info.sizeBytes > maxPosition)
-          continue;
-        if (reveals(path)) {
+        if (entry.type === "Directory" || this.#isUnchangedInput(index, entry)) continue;
+        if (reveals(entry.path)) {
           problem ??= "the name of a file contains the value of a Secret";
           continue;
         }
-        budget.take(path);
+        budget.take(entry.path);
+        entries.push(entry);
+      }
+      // An unreadable file also fails the item. Opening each file twice is worthwhile only if much would be stored.
+      if (!hasFailed && entries.reduce((sum, { info }) => sum + info.sizeBytes, 0) > maxFailedFileBytes.item) {
+        for (const { source } of entries)
+          await mapArtifactErrors(description, async () => (await files.openFile(`${directory}/${source}`)).close());
+      }
+    } catch (error) {
+      onInvalid(error);
+    }
+    return { entries, links, problem };
+  }
+
+  /** Yields the contents of an item's files, and advances the position in the segment. */
+  async *#read(
+    { index }: FinishedDirectory,
+    entries: readonly TreeEntry[],
+    segment: OpenSegment,
+  ): AsyncGenerator<Uint8Array, { readonly kept: ItemFile[]; readonly problem: string | undefined }> {
+    const { files, root } = this.#context;
+    const kept: ItemFile[] = [];
+    try {
+      for (const { path, source, info } of entries) {
+        const offset = segment.position;
         const hash = createHash("sha256");
-        for await (const bytes of readFile(files, `${directory}/${source}`, description, info.sizeBytes)) {
+        for await (const bytes of readFile(files, `${root}/${index}/${source}`, description, info.sizeBytes)) {
           hash.update(bytes);
           segment.position += bytes.length;
           yield bytes;
@@ -224,9 +267,9 @@ export class ItemDirectories {
         });
       }
     } catch (error) {
-      onInvalid(error);
+      return { kept, problem: problemOf(error) };
     }
-    return { kept, links, problem };
+    return { kept, problem: undefined };
   }
 
   /**
@@ -241,6 +284,25 @@ export class ItemDirectories {
       info.changedAt <= (this.#stagedAt.get(index) ?? 0)
     );
   }
+}
+
+/** Prefers small files, so that temporary files do not displace a report. The order of the entries is preserved. */
+function smallestWithin(entries: readonly TreeEntry[], maxBytes: number): TreeEntry[] {
+  const selected = new Set<TreeEntry>();
+  let bytes = 0;
+  for (const entry of entries.toSorted((a, b) => a.info.sizeBytes - b.info.sizeBytes)) {
+    bytes += entry.info.sizeBytes;
+    if (bytes > maxBytes) break;
+    selected.add(entry);
+  }
+  return entries.filter((entry) => selected.has(entry));
+}
+
+function omissionOf(count: number, problem: string | undefined): string | undefined {
+  if (count === 0) return problem && `some files were not kept: ${problem}`;
+  const { item, chunk } = maxFailedFileBytes;
+  const limit = `failed items keep at most ${showBytes(item)} each and ${showBytes(chunk)} per chunk`;
+  return `${count} ${count === 1 ? "file was" : "files were"} not kept, because ${limit}`;
 }
 
 /** Returns the message of an error that an item has caused, and throws any other error. */

@@ -4,7 +4,7 @@ import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
 import { type TextMask, textMask } from "#runtime/logs/text-mask.ts";
 import { JsonDepthError, jsonProblem, parseJson } from "#util/json.ts";
-import { clip } from "#util/text.ts";
+import { clip, maxMessageLength } from "#util/text.ts";
 import type { Item } from "./item-list.ts";
 import type { ItemOutput } from "./item-stream.ts";
 
@@ -16,6 +16,8 @@ export interface ItemEnd extends Pick<ItemResult, "exitCode" | "outputs" | "erro
   readonly stderr?: ItemOutput;
   /** Lines from the agent, which follow the item's standard error. */
   readonly notices?: readonly string[];
+  /** Why files of a failed item are missing. It follows the message of the error. */
+  readonly omission?: string;
 }
 
 export interface Secrets {
@@ -26,6 +28,7 @@ export interface Secrets {
 type MaskedField = NonNullable<ItemResult["masked"]>[number];
 
 const maxQuotedItem = 256;
+const maxOmissionLength = 512;
 
 const isAscii = (bytes: string): boolean => !/[\x80-\xff]/.test(bytes);
 const decoded = (bytes: string): string => (isAscii(bytes) ? bytes : Buffer.from(bytes, "latin1").toString());
@@ -105,6 +108,7 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
   const stdout = (error ? textOf : headOf)(end.stdout, { secrets, mask: maskIn("stdout", outputMask) });
   const stderr = textOf(end.stderr, { secrets, mask: maskIn("stderr", outputMask) });
   const notices = end.notices?.map((notice) => `${maskIn("stderr")(notice)}\n`).join("");
+  const omission = end.omission === undefined ? "" : `; ${clip(maskIn("error")(end.omission), maxOmissionLength)}`;
   const fields = JSON.stringify({
     index,
     input,
@@ -118,7 +122,7 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
     attempts: attempts > 1 ? attempts : undefined,
     error: error && {
       reason: error.reason,
-      message: clip(maskIn("error")(error.message)),
+      message: clip(maskIn("error")(error.message), maxMessageLength - omission.length) + omission,
       item: clip(line, maxQuotedItem),
       // Clients and agents of every release take the result's own `files` for successful work.
       files,

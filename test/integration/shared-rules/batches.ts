@@ -87,7 +87,7 @@ export const batches: Column = {
 
     const results = await resultsOf(f, "items", "out");
 
-    const limits = results.map(({ error }) => error && /its limit is (.*)/.exec(error.message)?.[1]);
+    const limits = results.map(({ error }) => error && /its limit is ([^;]*)/.exec(error.message)?.[1]);
     f.expect(limits).toEqual([undefined, "40.0 MiB", undefined, "20", undefined, "4.0 MiB", undefined]);
     f.expect(results.map(({ stderr }) => stderr?.split("\n")[0])).toEqual(items);
     const paths = items.map((item, index) => `${index % 2 ? `.kruntimes/failed-item-${index}/` : ""}${item}.txt`);
