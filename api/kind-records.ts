@@ -7,6 +7,7 @@ import { inputArtifacts } from "./artifacts/input-artifacts.ts";
 import { batchEntry } from "./batches/children.ts";
 import type { ArtifactRef } from "./kinds/artifact-ref.ts";
 import type { Items } from "./kinds/chunk.ts";
+import type { FunctionResource } from "./kinds/function.ts";
 import type { RunSpec } from "./kinds/run.ts";
 import type { KubeObject } from "./meta.ts";
 import * as resources from "./resources.ts";
@@ -36,6 +37,8 @@ export interface StoredReferences {
   readonly uploads?: readonly (string | undefined)[];
   /** The saved workspaces, by the ID of their save or their archive. */
   readonly saves?: readonly (string | undefined)[];
+  /** The Function whose deleted replicas keep their entries. Their records are in separate objects. */
+  readonly pastReplicasOf?: FunctionResource;
 }
 
 export interface KindRecord<T extends KubeObject = KubeObject> {
@@ -185,8 +188,12 @@ const functionKind = defineKind({
   submitter: "lastAuthor",
   gatewayVerbs: ["get", "list"],
   inConsole: true,
-  storedReferences: ({ spec, status }) => ({
-    uploads: [spec.template.spec.source?.upload?.digest, ...(status?.revisions ?? []).map(({ upload }) => upload)],
+  storedReferences: (owner) => ({
+    uploads: [
+      owner.spec.template.spec.source?.upload?.digest,
+      ...(owner.status?.revisions ?? []).map(({ upload }) => upload),
+    ],
+    pastReplicasOf: owner,
   }),
 });
 

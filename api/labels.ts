@@ -89,6 +89,8 @@ export const annotations = {
    * Set to `true` on an object that was deployed with krt or an SDK. Running a file does not replace such an object.
    */
   deployed: "kruntimes.io/deployed",
+  /** In a Function's template, when krt or an SDK deployed its Git branch again. The change creates a revision. */
+  deployedAt: "kruntimes.io/deployed-at",
   /** The manifest that `kubectl apply` last applied, as JSON. */
   lastApplied: "kubectl.kubernetes.io/last-applied-configuration",
   /** On a Batch, the local base directory of its input files, if the client inferred it from a list of paths. */

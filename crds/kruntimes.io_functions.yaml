@@ -1643,6 +1643,10 @@ spec:
                         description: Digest of the revision's upload. The upload is kept for as long as the revision is.
                         type: string
                         maxLength: 71
+                      commit:
+                        description: ID of the commit that all replicas of the revision run, if its source names a branch or a tag of a Git repository.
+                        type: string
+                        maxLength: 64
                       failure:
                         description: Recent failures of the revision's replicas, which delay the next replica.
                         type: object
@@ -1703,6 +1707,32 @@ spec:
                   description: Counter from which the names of replicas are derived.
                   type: integer
                   minimum: 0
+                pastReplicas:
+                  description: Records of the deleted replicas whose logs you can still read, oldest first.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - minIndex
+                      - maxIndex
+                    properties:
+                      name:
+                        description: Name of the ControllerRevision that has the records.
+                        type: string
+                        pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        minLength: 1
+                        maxLength: 253
+                      minIndex:
+                        description: Lowest number at the end of a replica's name.
+                        type: integer
+                        minimum: 0
+                      maxIndex:
+                        description: Highest number at the end of a replica's name.
+                        type: integer
+                        minimum: 0
                 conditions:
                   description: Conditions that describe the current state of the object.
                   type: array

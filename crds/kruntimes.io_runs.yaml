@@ -1780,6 +1780,10 @@ spec:
                       description: Highest memory use of all processes together.
                       type: integer
                       format: int64
+                    logRecords:
+                      description: Number of records in the log of a function that was drained. Absent if the agent restarted.
+                      type: integer
+                      format: int64
                 chunk:
                   description: Items that a chunk of a Batch has finished, and whose results are stored.
                   type: object

@@ -1,4 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
+import { maxReplicaPages } from "../functions/past-replicas.ts";
 import type { Resource } from "../meta.ts";
 import {
   AtomicList,
@@ -185,6 +186,13 @@ const Revision = Type.Object({
       maxLength: 71,
     }),
   ),
+  commit: Type.Optional(
+    Type.String({
+      description:
+        "ID of the commit that all replicas of the revision run, if its source names a branch or a tag of a Git repository.",
+      maxLength: 64,
+    }),
+  ),
   failure: Type.Optional(
     Type.Object(
       {
@@ -199,6 +207,13 @@ const Revision = Type.Object({
   ),
 });
 export type FunctionRevision = Static<typeof Revision>;
+
+const ReplicaPage = Type.Object({
+  name: ObjectName("Name of the ControllerRevision that has the records."),
+  minIndex: Type.Integer({ description: "Lowest number at the end of a replica's name.", minimum: 0 }),
+  maxIndex: Type.Integer({ description: "Highest number at the end of a replica's name.", minimum: 0 }),
+});
+export type ReplicaPage = Static<typeof ReplicaPage>;
 
 export const FunctionStatus = Type.Object(
   {
@@ -217,6 +232,12 @@ export const FunctionStatus = Type.Object(
     selector: Type.Optional(Type.String({ description: "Label selector for the replicas.", maxLength: 256 })),
     createdReplicas: Type.Optional(
       Type.Integer({ description: "Counter from which the names of replicas are derived.", minimum: 0 }),
+    ),
+    pastReplicas: Type.Optional(
+      AtomicList(ReplicaPage, {
+        description: "Records of the deleted replicas whose logs you can still read, oldest first.",
+        maxItems: maxReplicaPages,
+      }),
     ),
     conditions: Type.Optional(Conditions()),
     ...HistoryFields(),

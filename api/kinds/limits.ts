@@ -18,6 +18,12 @@ export const RunUsage = Type.Object(
   {
     cpuMilliseconds: Type.Integer({ description: "User and system CPU time of all processes.", format: "int64" }),
     peakMemoryBytes: Type.Integer({ description: "Highest memory use of all processes together.", format: "int64" }),
+    logRecords: Type.Optional(
+      Type.Integer({
+        description: "Number of records in the log of a function that was drained. Absent if the agent restarted.",
+        format: "int64",
+      }),
+    ),
   },
   { description: "Resources that the last attempt used. It is set when the Run finishes, unless its Pod was lost." },
 );

@@ -20,9 +20,7 @@ export async function showFunctionLogs(
       scalingOf(found.spec).maxReplicas === 0
         ? `To start a replica, run \`${env.invokedAs} function scale ${name} --replicas 1\`.`
         : "The next call starts a replica.";
-    env.err.write(
-      `Function ${name} is scaled to 0 replicas, and the log of a replica is deleted with the replica. ${next}\n`,
-    );
+    env.err.write(`Function ${name} is scaled to 0 replicas. ${next}\n`);
   }
   const withPrefix = replicaPrefixer();
   using writer = new ItemWriter(env, timestamps);

@@ -37,13 +37,17 @@ export function describeFunction(found: FunctionResource, replicas: readonly Run
 }
 
 /** Formats the revision history as a table. */
-export const revisionLines = (found: FunctionResource, now: number): string[] =>
-  table(
-    ["REVISION", "STATE", "AGE", "LAST FAILURE"],
-    (found.status?.revisions ?? []).map((revision) => [
+export function revisionLines(found: FunctionResource, now: number): string[] {
+  const revisions = found.status?.revisions ?? [];
+  const ifGit = (cell = "") => (revisions.some(({ commit }) => commit !== undefined) ? [cell] : []);
+  return table(
+    ["REVISION", "STATE", ...ifGit("COMMIT"), "AGE", "LAST FAILURE"],
+    revisions.map((revision) => [
       revisionNumber(revision),
       revisionState(found, revision),
+      ...ifGit(revision.commit?.slice(0, 12)),
       age(revision.creationTime, now),
       firstLine(revision.failure?.message),
     ]),
   );
+}

@@ -21,16 +21,18 @@ import { settle } from "#machines/lib/settle.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { jsonEqual } from "#util/json.ts";
 import { autoscale, type Needs } from "./autoscale.ts";
+import { recordCommits } from "./commits.ts";
 import { confirmDeleted, createReplica, deleteReplica, retireReplica, setFinalizer } from "./effects.ts";
 import { functionEvents } from "./events.ts";
 import { recordFailures } from "./failures.ts";
 import { functionObservers } from "./observe.ts";
 import { deployedRevision, latestRevision, type ObservedState, type Rejection } from "./observed-state.ts";
+import { recordReplicas } from "./past-replicas.ts";
 import { plan, type ReplicaChange } from "./plan.ts";
 import { keepsReplicas, replicaOf } from "./replicas.ts";
 import { report } from "./report.ts";
 import { pruneRevisions, saveRevision, templateHash } from "./revisions.ts";
-import { isRuntimeStuck, openPods } from "./runtime-slots.ts";
+import { isRuntimeGrowing, openPods } from "./runtime-slots.ts";
 
 type Effect = FunctionEffect | ReplicaChange | { readonly type: "pruneRevisions"; readonly status: FunctionStatus };
 
@@ -139,7 +141,7 @@ export function createFunctionController(
       hash,
       replicas,
       openPods: () => openPods(informers, owner),
-      isRuntimeStuck: () => isRuntimeStuck(informers, owner),
+      isRuntimeGrowing: isRuntimeGrowing(informers, owner),
       rejection: rejections.get(uid),
     };
   }
@@ -178,7 +180,7 @@ export function createFunctionController(
     const old = observed.owner.status ?? functionStatus(restoreFunction(undefined));
     const settled = settle({
       machine: functionMachine,
-      snapshot: restoreFunction(recordFailures(observed, old, time)),
+      snapshot: restoreFunction(recordFailures(observed, recordCommits(observed, old), time)),
       observe: (snapshot) => nextEvent(functionMachine, snapshot, functionObservers, { ...observed, now }),
     });
     const nextStatus = withHistory("Function", observed.owner, functionStatus(settled.snapshot), settled.taken, now);
@@ -222,8 +224,14 @@ export function createFunctionController(
       }
       case "retire":
         return retireReplica(effectDeps, effect.run, effect.reason);
-      case "delete":
-        return deleteReplica(effectDeps, effect.run);
+      case "delete": {
+        const [current] = informers.functions.byIndex("uid", uid);
+        if (current === undefined) return;
+        // The sweep removes a log as soon as neither a Run nor a record refers to it.
+        await recordReplicas(effectDeps, current, effect.runs);
+        for (const finished of effect.runs) await deleteReplica(effectDeps, finished);
+        return;
+      }
       case "pruneRevisions":
         return pruneRevisions(deps, owner, effect.status);
       case "removeFinalizer": {

@@ -30,7 +30,7 @@ export async function createReplica(
   const template = await loadRevision(client, owner, revision);
   if (template === undefined) return rejected(`ControllerRevision ${revision.name} was deleted or replaced`);
   try {
-    const created = await client.of(runs).create(buildReplica(owner, template, revision.hash, index));
+    const created = await client.of(runs).create(buildReplica(owner, template, revision, index));
     informers.runs.noteWrite(created);
     const reason = `Function ${owner.metadata.name} needs a replica of revision ${revision.number}`;
     logger.info("created a replica", { ...objectFields(runs.kind, created), reason });
@@ -74,9 +74,7 @@ export async function retireReplica(
 }
 
 export async function deleteReplica(deps: EffectDeps, run: Run): Promise<void> {
-  await ignoreNotFound(
-    deleteObject(deps, runs, run, { reason: "the replica has finished, and its log is no longer kept" }),
-  );
+  await ignoreNotFound(deleteObject(deps, runs, run, { reason: "the replica has finished" }));
   deps.informers.runs.noteDelete(run);
 }
 

@@ -24,9 +24,9 @@ export interface ObservedState {
   readonly replicas: readonly Replica[];
   /** The number of replicas that the spec and the calls in flight ask for. */
   readonly desired: number;
-  /** These two examine all Pods of the Runtime, so they are evaluated only when a decision needs them. */
+  /** This examines all Pods of the Runtime, so it is evaluated only when a decision needs it. */
   openPods(): readonly OpenPod[];
-  isRuntimeStuck(): boolean;
+  readonly isRuntimeGrowing: boolean;
   readonly rejection: Rejection | undefined;
 }
 

@@ -4,6 +4,7 @@ import { lacksCapacity, requestsOf } from "#api/runs/spec.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
+import { lacksCommit } from "./commits.ts";
 import { forgetTime, hasFailed, isFailing, retryTime } from "./failures.ts";
 import {
   deployedRevision,
@@ -18,12 +19,12 @@ import type { Replica } from "./replicas.ts";
 export type ReplicaChange =
   | { readonly type: "create"; readonly revision: FunctionRevision; readonly index: number }
   | { readonly type: "retire"; readonly run: Run; readonly reason: string }
-  | { readonly type: "delete"; readonly run: Run };
+  | { readonly type: "delete"; readonly runs: readonly Run[] };
 
 /** How long a new replica waits for a free slot before an older replica gives up its slot. */
-export const slotWaitMs = 5000;
+const slotWaitMs = 5000;
 
-/** The number of finished replicas that are kept, so that their logs can still be read. */
+/** The number of finished replicas that are kept as Runs. Older replicas leave only a record of their logs. */
 const keptFinished = 3;
 
 /**
@@ -39,10 +40,10 @@ const keptFailedMs = 30_000;
  * - P2: For each missing replica, keep one replica that is outdated or whose Pod is draining. Retire the others.
  * - P3: If those are too few during a rollout, start replicas of the deployed revision.
  * - P4: After a failure, wait for the back-off, and then start one replica at a time.
- * - P5: If the Runtime is full during a rollout, retire one outdated replica at a time. Retire the last ready replica
- *   only if the rollout would otherwise wait forever. Calls then wait until the new replica has loaded, or P3 has
- *   restored the old one.
+ * - P5: If the Runtime is full during a rollout, and is not adding Pods, retire one outdated replica at a time. Never
+ *   retire the last ready replica, because the new revision may not load. The rollout then waits for a free slot.
  * - P6: If replicas share a Pod and another Pod has become ready since, move one of them.
+ * - P7: Until a revision from a Git branch has its commit, start one replica at a time.
  */
 export function plan(
   observed: ObservedState,
@@ -65,9 +66,9 @@ export function plan(
 
   const waiting = status.phase === "Progressing" ? current.find(waitsForSlot) : undefined;
   const blocked = waiting && observed.replicas.some((other) => fitsInPlaceOf(waiting, other)) ? waiting : undefined;
-  const canRetireOne = blocked !== undefined && (desired > 1 || observed.isRuntimeStuck());
-  const minimum = canRetireOne ? Math.max(0, desired - 1) : desired;
-  // No event reports that the Runtime has become stuck.
+  const canRetireOne = blocked !== undefined && desired > 1 && !observed.isRuntimeGrowing;
+  const minimum = canRetireOne ? desired - 1 : desired;
+  // No event reports that the Runtime has stopped growing.
   if (blocked !== undefined) wakeAt(now + slotWaitMs);
   const serving = [...current, ...substitutes].filter(
     (replica) => isReady(replica) && remaining.includes(replica),
@@ -83,6 +84,8 @@ export function plan(
 
   const start = (revision: FunctionRevision | undefined, count: number): FunctionRevision[] => {
     if (revision === undefined || count <= 0 || !hasPassed(retryTime(revision))) return [];
+    if (lacksCommit(observed, revision))
+      return live.some((replica) => replica.hash === revision.hash && !isReady(replica)) ? [] : [revision];
     if (!isFailing(observed, revision)) return Array.from({ length: count }, () => revision);
     return [...kept].some((replica) => replica.hash === revision.hash && !isReady(replica)) ? [] : [revision];
   };
@@ -92,12 +95,13 @@ export function plan(
   ];
 
   const first = (status.createdReplicas ?? 0) + 1;
+  const expired = expiredReplicas(observed, status, hasPassed).map(({ run }) => run);
   return [
     ...starts.map((revision, offset) => ({ type: "create", revision, index: first + offset }) as const),
     ...live
       .filter((replica) => !kept.has(replica))
       .map((replica) => ({ type: "retire", run: replica.run, reason: whyRetired(replica, observed, status) }) as const),
-    ...expiredReplicas(observed, status, hasPassed).map(({ run }) => ({ type: "delete", run }) as const),
+    ...(expired.length > 0 ? [{ type: "delete", runs: expired } as const] : []),
   ];
 }
 
@@ -105,7 +109,7 @@ const isReady = ({ state }: Pick<Replica, "state">): boolean => state === "ready
 const podOf = ({ run }: Replica): string | undefined => run.status?.assignedPodUID;
 const createdAt = ({ run }: Replica): number => parseTime(run.metadata.creationTimestamp) ?? 0;
 
-const waitsForSlot = ({ run: { status } }: Replica): boolean =>
+export const waitsForSlot = ({ run: { status } }: Replica): boolean =>
   status?.phase === "Pending" && lacksCapacity(status.reason);
 
 /** Whether the slot of a replica of another revision is enough for a waiting replica. */

@@ -18,20 +18,20 @@ const owner = (name: string): FunctionResource => ({
 });
 
 test("a replica uses the share of the Function's author, and its template cannot override reserved keys", () => {
-  const { metadata } = buildReplica(owner("greet"), template, "hash", 1);
+  const { metadata } = buildReplica(owner("greet"), template, { hash: "hash" }, 1);
   expect(metadata.labels).toEqual({ team: "a", [labels.function]: "greet", [labels.functionRevision]: "hash" });
   expect(metadata.annotations).toEqual({ note: "kept", [annotations.submitter]: "ann" });
 });
 
 test("a replica installs dependencies unless the template disables that", () => {
   const installs = (from: FunctionTemplate) =>
-    buildReplica(owner("greet"), from, "hash", 1).spec.mode?.function?.installDependencies;
+    buildReplica(owner("greet"), from, { hash: "hash" }, 1).spec.mode?.function?.installDependencies;
   const mode = { function: { handler: "greet.handle", installDependencies: false } };
   expect([installs(template), installs({ spec: { runtime: "bash", mode } })]).toEqual([true, false]);
 });
 
 test("the name of a replica is a valid label and contains its index, even for the longest Function name", () => {
-  const { name } = buildReplica(owner("a".repeat(63)), template, "hash", 1_234_567_890).metadata;
+  const { name } = buildReplica(owner("a".repeat(63)), template, { hash: "hash" }, 1_234_567_890).metadata;
   expect(name).toMatch(labelForm);
   expect(replicaIndex(name)).toBe(1_234_567_890);
 });

@@ -1,12 +1,13 @@
 /** Builds the replica Runs of a Function, and classifies the existing ones. */
 import { acceptsCalls, replicaIndex } from "#api/functions/replicas.ts";
-import type { FunctionResource, FunctionTemplate } from "#api/kinds/function.ts";
+import type { FunctionResource, FunctionRevision, FunctionTemplate } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { annotations, apiVersion, labels, nodeTopology, runtimePodTopology } from "#api/labels.ts";
 import type { New, NewMeta } from "#api/meta.ts";
 import { replicaName } from "#api/names.ts";
 import { functions } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
+import { atCommit } from "#api/sources/git.ts";
 import { hasEnded, isDeleting, isDraining, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 
@@ -51,12 +52,12 @@ export const keepsReplicas = (pod: Pod): boolean => isReady(pod) && !isShuttingD
 export function childMetadata(
   { metadata }: FunctionResource,
   name: string,
-  hash: string,
+  extraLabels: Readonly<Record<string, string>>,
 ): NewMeta & { labels: Record<string, string> } {
   return {
     name,
     namespace: metadata.namespace ?? "",
-    labels: { [labels.function]: metadata.name, [labels.functionRevision]: hash },
+    labels: { [labels.function]: metadata.name, ...extraLabels },
     ownerReferences: [{ apiVersion, kind: functions.kind, name: metadata.name, uid: metadata.uid, controller: true }],
   };
 }
@@ -65,10 +66,10 @@ export function childMetadata(
 export function buildReplica(
   owner: FunctionResource,
   template: FunctionTemplate,
-  hash: string,
+  { hash, commit }: Pick<FunctionRevision, "hash" | "commit">,
   index: number,
 ): New<Run> {
-  const metadata = childMetadata(owner, replicaName(owner.metadata, index), hash);
+  const metadata = childMetadata(owner, replicaName(owner.metadata, index), { [labels.functionRevision]: hash });
   const {
     [annotations.submitter]: _submitter,
     [annotations.shareGroup]: _group,
@@ -83,7 +84,7 @@ export function buildReplica(
       annotations: { ...userAnnotations, ...(submitter !== undefined && { [annotations.submitter]: submitter }) },
     },
     spec: {
-      ...template.spec,
+      ...atCommit(template.spec, commit),
       ...(mode !== undefined && { mode: { function: { installDependencies: true, ...mode } } }),
       affinity: spread(template.spec.affinity, metadata.labels),
     },

@@ -15,6 +15,7 @@ import {
   readyReplicas,
   wantedReplicas,
 } from "./observed-state.ts";
+import { waitsForSlot } from "./plan.ts";
 
 const defaultHistoryLimit = 5;
 
@@ -101,8 +102,22 @@ function ready(observed: ObservedState, status: FunctionStatus): Verdict {
   }
   const progress = `${count} of ${wantedReplicas(observed, status)} replicas of revision ${latest.number} are ready`;
   const waiting = whyUnscheduled(observed);
-  if (waiting !== undefined) return conditionFalse("ReplicasUnschedulable", `${progress}; ${waiting}`);
+  if (waiting !== undefined)
+    return conditionFalse("ReplicasUnschedulable", `${progress}; ${waiting}${slotAdvice(observed, status)}`);
   return conditionFalse(status.phase === "Deployed" ? "ReplicasStarting" : "RollingOut", progress);
+}
+
+/** Explains why the last working replica does not give its slot to a new revision, and what the user can do. */
+function slotAdvice(observed: ObservedState, status: FunctionStatus): string {
+  const [serving, ...others] = readyReplicas(observed);
+  const revision = status.revisions?.find(({ hash }) => hash === serving?.hash && hash !== observed.hash);
+  const isBlocked = observed.replicas.some((replica) => replica.hash === observed.hash && waitsForSlot(replica));
+  if (revision === undefined || others.length > 0 || !isBlocked) return "";
+  const { runtime } = observed.owner.spec.template.spec;
+  const next = observed.isRuntimeGrowing
+    ? `Runtime ${runtime} is adding a Pod`
+    : `To free a slot, end another Run, add capacity to Runtime ${runtime}, or scale the Function to 0 and up again, which interrupts its calls`;
+  return `; revision ${revision.number} keeps serving until revision ${status.revision} has loaded. ${next}`;
 }
 
 function available(observed: ObservedState, status: FunctionStatus): Verdict {

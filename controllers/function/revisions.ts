@@ -24,8 +24,10 @@ export function templateHash(template: object): string {
 
 /** Stores the template in the spec as the given revision. */
 export async function saveRevision(client: Client, owner: FunctionResource, revision: FunctionRevision): Promise<void> {
-  const metadata = childMetadata(owner, revision.name, revision.hash);
-  metadata.labels[labels.excludeFromBackup] = "true";
+  const metadata = childMetadata(owner, revision.name, {
+    [labels.functionRevision]: revision.hash,
+    [labels.excludeFromBackup]: "true",
+  });
   try {
     await client.of(controllerRevisions).create({ metadata, revision: revision.number, data: owner.spec.template });
   } catch (error) {
@@ -56,7 +58,9 @@ export async function pruneRevisions(
 ): Promise<void> {
   const revisions = deps.client.of(controllerRevisions);
   const { namespace, name } = owner.metadata;
-  const { items } = await revisions.list({ namespace, labelSelector: replicaSelector(name) });
+  // The pages of past replicas belong to no revision.
+  const labelSelector = `${replicaSelector(name)},${labels.functionRevision}`;
+  const { items } = await revisions.list({ namespace, labelSelector });
   for (const stored of items) {
     const isListed = status.revisions?.some((revision) => revision.name === stored.metadata.name);
     if (isListed || !isReplicaOf(stored, owner) || stored.revision > (status.revision ?? 0)) continue;

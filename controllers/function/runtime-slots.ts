@@ -3,12 +3,11 @@
  */
 import { isReplicaOf } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
-import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import { requestsOf } from "#api/runs/spec.ts";
 import { sizeFor, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
 import { sizingOf } from "#api/runtimes/spec.ts";
-import { awaitsSlot, type Informers } from "#controllers/informers.ts";
+import type { Informers } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
@@ -39,20 +38,8 @@ export function openPods({ pods, runs, runtimes }: Caches, owner: FunctionResour
     }));
 }
 
-/**
- * Whether a full Runtime stays full, and a freed slot would go to this Function. Tasks end and free their slots, but
- * functions and sessions, which are the only Runs that become Ready, do not.
- */
-export function isRuntimeStuck({ pods, runs, runtimes }: Caches, owner: FunctionResource): boolean {
-  const key = runtimeKey(owner);
-  const { readyReplicas = 0, desiredReplicas = 0, shortages } = runtimes.get(key)?.status ?? {};
-  const active = pods.byIndex("runtime", key).flatMap((pod) => runs.byIndex("pod", keyOf(pod)));
-  const isCompetitor = (run: Run): boolean =>
-    awaitsSlot(run) && `${run.metadata.namespace}/${run.spec.runtime}` === key && !isReplicaOf(run, owner);
-  return (
-    (readyReplicas >= desiredReplicas || shortages !== undefined) &&
-    active.every((run) => run.status?.phase === "Ready") &&
-    // This examines all Runs, so it comes last.
-    ![...runs.values()].some(isCompetitor)
-  );
+/** Whether the Runtime is starting Pods that the cluster has capacity for. */
+export function isRuntimeGrowing({ runtimes }: Caches, owner: FunctionResource): boolean {
+  const { readyReplicas = 0, desiredReplicas = 0, shortages } = runtimes.get(runtimeKey(owner))?.status ?? {};
+  return readyReplicas < desiredReplicas && shortages === undefined;
 }

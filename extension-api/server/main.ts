@@ -12,6 +12,7 @@ import { AccessControl } from "#serving/access/access.ts";
 import { FunctionRouter } from "#serving/functions/router.ts";
 import { ArchiveReader } from "../archive/reader.ts";
 import { addArchiveRoutes } from "../archive/routes.ts";
+import { withPastReplicas } from "../functions/past-replicas.ts";
 import { functionApi } from "../functions/routes.ts";
 import { groups } from "../groups.ts";
 import { keptLogs } from "../kept-logs/kept-logs.ts";
@@ -55,7 +56,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const archive = await archiveFromEnv(process.env);
   const reader = archive && new ArchiveReader(archive, { client, ...ports }, installation);
   const clientWithArchive = reader === undefined ? client : withArchive(client, reader.get);
-  const runs = clusterRuns({ client: clientWithArchive, ...ports });
+  const runs = withPastReplicas(clusterRuns({ client: clientWithArchive, ...ports }), client);
   const service = createLogService({ clock, runs, logs, ...(kept && { kept }) });
   const probes = await component.serveProbes({
     notReady: () =>

@@ -1,6 +1,7 @@
 import type { AgentLink } from "#agent-link/port.ts";
 import { logsRoot } from "#api/logs/api.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
+import { withPastReplicas } from "#extension-api/functions/past-replicas.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { createLogRoute } from "#extension-api/logs/route.ts";
 import { createLogService } from "#extension-api/logs/service.ts";
@@ -22,7 +23,12 @@ export function localLogs(
   const logs = fileLogs({ ...deps, files: systemLogFiles });
   return {
     [logsRoot]: createLogRoute(
-      createLogService({ clock: deps.clock, runs: watchedRuns(deps), logs, kept: keptLogs(deps) }),
+      createLogService({
+        clock: deps.clock,
+        runs: withPastReplicas(watchedRuns(deps), deps.client),
+        logs,
+        kept: keptLogs(deps),
+      }),
     ),
   };
 }

@@ -104,7 +104,7 @@ export const functionMachine = base.createMachine({
           guard: { type: "isNew", params: ({ event }) => event },
           target: "Progressing",
           actions: write(updates.revise),
-          description: "The template changed, or was rolled back.",
+          description: "The template changed, or was rolled back. An earlier template keeps its Git commit.",
           meta: { writer: "controller", reason: "RollingOut" },
         },
       },

@@ -43,6 +43,8 @@ export function revise(
     name,
     creationTime: timestamp(now),
     ...(upload !== undefined && { upload }),
+    // A rollback runs the code that the revision ran before, wherever its branch is now.
+    ...(earlier?.commit !== undefined && { commit: earlier.commit }),
     ...(earlier?.deployed === true && { deployed: true }),
     // Other revisions start again without a back-off.
     ...(isServing && earlier.failure !== undefined && { failure: earlier.failure }),

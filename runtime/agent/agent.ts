@@ -12,6 +12,7 @@ import { type ExecutionId, type ExecutionSummary, executionKey } from "#runtime/
 import type { ArtifactStore } from "#stores/port.ts";
 import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { Semaphore } from "#util/semaphore.ts";
 import { AttemptRunner, type RunnerContext } from "./attempts/attempt-runner.ts";
 import { fits } from "./attempts/capacity.ts";
 import { killAttempt } from "./attempts/execute.ts";
@@ -22,7 +23,6 @@ import type { AgentDeps } from "./deps.ts";
 import { ExecutorCalls } from "./executor-calls.ts";
 import { createRemovalCheck } from "./removal-check.ts";
 import { type RunModeDeps, runModes } from "./run-modes.ts";
-import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./services/service.ts";
 import { isAwaited } from "./storage/awaited-workspaces.ts";
 import { DiskReporter } from "./storage/disk-reporter.ts";

@@ -10,6 +10,7 @@ import type { References } from "#runtime/references/port.ts";
 import type { GitFetcher } from "#runtime/source/port.ts";
 import type { ArtifactLimits } from "#stores/artifact-limits.ts";
 import type { ArtifactStore, CacheStore } from "#stores/port.ts";
+import type { Semaphore } from "#util/semaphore.ts";
 import type { CacheKeeper } from "./caches/cache-keeper.ts";
 import type { Installations } from "./dependencies/cache.ts";
 import type { PackageMemory } from "./dependencies/memory.ts";
@@ -18,7 +19,6 @@ import type { StoredInstallations } from "./dependencies/store/stored-installati
 import type { InstallationStore } from "./dependencies/store/types.ts";
 import type { TokenIssuer } from "./identity/token-issuer.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
-import type { Semaphore } from "./semaphore.ts";
 import type { DiskSpace } from "./storage/disk-space.ts";
 import type { Reclaim } from "./storage/reclaimer.ts";
 

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
 import { type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { Semaphore } from "#util/semaphore.ts";
 
 const target = { runUid: "u", name: "a" };
 const options = { maxBytes: 1000 };

@@ -52,6 +52,7 @@ export class RunLog {
   /** The secrets and the tokens, which all maskers of this log follow. */
   #patterns: readonly Buffer[];
   #seq = 0;
+  #endSeq: number | undefined;
   #isWithheld = false;
   #isWithheldReported = false;
   #cancelFlush: Cancel | undefined;
@@ -154,6 +155,7 @@ export class RunLog {
     await this.#emit(this.#release());
     const last = { bytes: Buffer.alloc(0), partial: false };
     await this.#emit([{ ...this.#record("system", last, timestamp(this.#options.clock.now())), last: true }]);
+    this.#endSeq ??= this.#seq;
   }
 
   /**
@@ -168,6 +170,11 @@ export class RunLog {
   maskTokens(tokens: readonly Buffer[]): void {
     this.#tokens = tokens;
     this.#patterns = tokens.length === 0 ? this.#secrets : secretPatterns([...this.#secrets, ...tokens]);
+  }
+
+  /** The number of records before the end mark, or undefined if the log has not ended. */
+  get finalRecordCount(): number | undefined {
+    return this.#endSeq === this.#seq ? this.#seq - 1 : undefined;
   }
 
   /** The end of stderr, for failure messages; secrets are masked in it. */

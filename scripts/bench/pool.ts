@@ -7,9 +7,9 @@ import { runtimes } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { until } from "#test/integration/support/until.ts";
+import { Semaphore } from "#util/semaphore.ts";
 import type { BenchContext } from "./context.ts";
 
 /** Creates a Runtime with ready Pods that each have the given number of slots. */

@@ -102,6 +102,7 @@ export const assembly: readonly string[] = [
   "gateway/main.ts",
   "local/cluster.ts",
   "local/gateway.ts",
+  "local/logs/index.ts",
   "runtime/agent/main.ts",
   "runtime/agent/services/service-port.ts",
   // Tables of implementations.

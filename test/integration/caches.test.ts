@@ -8,11 +8,11 @@ import { openSystemFiles } from "#files/system-files.ts";
 import { CacheKeeper } from "#runtime/agent/caches/cache-keeper.ts";
 import { serveCaches } from "#runtime/agent/caches/cache-server.ts";
 import { entryId, groupOf, maxEntries, objectsOf, surplus } from "#runtime/agent/caches/entries.ts";
-import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { type CacheStore, StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
+import { Semaphore } from "#util/semaphore.ts";
 import { TestJob, temporaryDirectory } from "#workflows/github/builtin/testing/job.ts";
 
 const cache = "actions/cache@v4";

@@ -313,30 +313,34 @@ describe("programs from before the Function kind", () => {
     await cluster.deleteFunction("never");
   });
 
-  test("a Function replaces a Run that has the only slot of its Runtime", async () => {
-    await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 1 } } }, "tiny"));
-    await server.create(runs, {
-      metadata: { name: "tight", namespace },
-      spec: { ...specOf(returning(1)), runtime: "tiny" },
-    });
-    await server.until(runs, "tight", ({ status }) => status?.phase === "Ready");
-    const deploy = () => cluster.deployFunction("tight", { ...specOf(returning(2)), runtime: "tiny" });
-    expect(await responsesDuring(cluster, "tight", deploy, 1)).toEqual([1, 2]);
-  });
-
   const kinds = { run: { timeout: "1h" }, function: {} };
 
   test.concurrent.each([
     ["run", "function"],
     ["run", "run"],
     ["function", "run"],
-  ] as const)("a %s that gave the only slot to a broken %s is restored", async (before, after) => {
+  ] as const)("a %s keeps the only slot while a %s waits for it", async (before, after) => {
     const runtime = `${before}-${after}`;
     await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 1 } } }, runtime));
     await cluster.deployFunction(runtime, { ...specOf(returning(1)), runtime, ...kinds[before] });
-    const broken = { ...specOf(typo), runtime, ...kinds[after] };
-    await expect(cluster.deployFunction(runtime, broken, { onWarning() {} })).rejects.toThrow("SyntaxError");
-    expect(await cluster.callFunction(runtime)).toBe(1);
+    const notices: unknown[] = [];
+    const deployment = cluster.deployFunction(
+      runtime,
+      { ...specOf(typo), runtime, ...kinds[after] },
+      { onWarning: (text) => notices.push(text), onChange: ({ status }) => notices.push(status?.message) },
+    );
+    const failed = expect(deployment).rejects.toThrow("SyntaxError");
+    const responses = await responsesDuring(
+      cluster,
+      runtime,
+      async () => {
+        await eventually(() => notices.join()).toMatch(/waiting for a free slot|InsufficientCapacity/);
+        await server.client.of(runtimes).patch({ name: runtime, namespace }, { spec: { replicas: 2 } });
+        await failed;
+      },
+      1,
+    );
+    expect(responses).toEqual([1]);
   });
 
   test.concurrent.each(["run", "function"] as const)(

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { tlsLink } from "#agent-link/links.ts";
+import type { FunctionResource } from "#api/kinds/function.ts";
 import { batches, runs } from "#api/resources.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { ArchiveReader } from "#extension-api/archive/reader.ts";
@@ -17,6 +18,7 @@ import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { createLeaseElection } from "#kube/lease.ts";
+import { loadReplicaPage } from "#kube/past-replicas.ts";
 import { pathOf } from "#kube/resource.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";
 import type { Transport } from "#kube/transport.ts";
@@ -134,6 +136,7 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   usedPermissions.delete("create batches.kruntimes.io");
   await expect(relayResults({ ...deps, link }, batch.metadata, { wait: "true" })).rejects.toThrow("not found");
   await route(deps, usedPermissions);
+  await loadReplicaPage(deps.client, { metadata: { namespace, uid: "u" } } as FunctionResource, "a");
   const upload = { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 };
   await expect(relayUpload({ ...deps, link }, { namespace, name: "r" }, upload)).rejects.toThrow("not found");
   const archive = sqliteArchive(":memory:");

@@ -139,7 +139,7 @@ test("old revisions and finished replicas are deleted", async () => {
     await fn.elapse(5000);
   }
   expect(fn.status()?.revisions?.map(({ number }) => number)).toEqual([3, 4]);
-  expect(fn.cluster.objects(controllerRevisions)).toHaveLength(2);
+  expect(fn.cluster.objects(controllerRevisions).filter(({ revision }) => revision > 0)).toHaveLength(2);
   expect(fn.cluster.objects(runs)).toHaveLength(2 + 3);
 });
 
@@ -179,14 +179,49 @@ test("on a full Runtime, a rollout replaces one replica at a time", async () => 
   expect(Math.min(...fn.counts)).toBe(3);
 });
 
-test("on a Runtime with one slot, the only replica is replaced, and is restored if the new revision fails", async () => {
-  using fn = await deployed({ replicas: 1 }, { replicas: 1, capacity: { resources: { runs: 1 } } });
-  await fn.change({ template: working("two") });
+const oneSlot = { replicas: 1, capacity: { resources: { runs: 1 } } };
+
+test("on a full Runtime, the only replica keeps serving, and the status names the ways to continue", async () => {
+  using fn = await deployed({ replicas: 1 }, oneSlot);
+  for (const template of [broken, working("two")]) {
+    await fn.change({ template });
+    await fn.elapse(120_000);
+  }
+  expect([fn.versions(), fn.counts]).toEqual([["one"], [1]]);
+  expect(fn.status()?.message).toMatch(/revision 1 keeps serving until revision 3 has loaded.*scale the Function to 0/);
+  await fn.change({ replicas: 0 });
+  await fn.elapse(50);
+  await fn.change({ replicas: 1 });
   await fn.elapse(20_000);
-  expect(fn.versions()).toEqual(["two"]);
+  expect([fn.status()?.phase, fn.versions()]).toEqual(["Deployed", ["two"]]);
+});
+
+test("on a full Runtime, a broken revision takes one slot at most, and gives it back", async () => {
+  using fn = await deployed({ replicas: 4 });
   await fn.change({ template: broken });
   await fn.elapse(120_000);
-  expect([fn.status()?.phase, fn.versions(), fn.counts]).toEqual(["Failed", ["two"], [1, 0, 1, 0, 1]]);
+  expect([fn.status()?.phase, fn.versions(), Math.min(...fn.counts)]).toEqual(["Failed", Array(4).fill("one"), 3]);
+});
+
+test.each([1, 2])("a full pool that autoscales adds a Pod for a rollout of %i replicas", async (replicas) => {
+  const autoscaling = { minReplicas: 1, maxReplicas: 2, spareSlots: 0 };
+  using fn = await deployed({ replicas }, { replicas: 1, capacity: { resources: { runs: replicas } }, autoscaling });
+  await fn.change({ template: working("two") });
+  await fn.elapse(60_000);
+  expect([fn.versions(), Math.min(...fn.counts)]).toEqual([Array(replicas).fill("two"), replicas]);
+});
+
+test.each([
+  ["working", working("two"), "two"],
+  ["broken", broken, "one"],
+])("a %s revision that waits for a slot interrupts no calls while the Runtime rolls out", async (_, next, serving) => {
+  using fn = await deployed({ replicas: 1 }, oneSlot);
+  await fn.change({ template: next });
+  await fn.elapse(20_000);
+  const template = { spec: { containers: [{ name: "runtime", image: "bash:6" }] } };
+  await fn.cluster.user.of(runtimes).patch({ name: "bash", namespace }, { spec: { template } });
+  await fn.elapse(700_000);
+  expect([fn.versions(), Math.min(...fn.counts), fn.pods().length]).toEqual([[serving], 1, 1]);
 });
 
 test("the only replica keeps serving if a task will free a slot", async () => {

@@ -7,6 +7,8 @@ import { Phase } from "./phase.tsx";
 import { type Column, Rows } from "./table.tsx";
 import { Ago } from "./time.tsx";
 
+const commitColumn: Column<FunctionRevision> = { title: "Commit", cell: ({ commit }) => commit?.slice(0, 12) };
+
 /** The revision history of a Function, with buttons that roll back after a confirmation. */
 export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; readonly mayRollBack: boolean }) {
   const { namespace = "", name } = of.metadata;
@@ -44,6 +46,7 @@ export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; 
   const columns: readonly Column<FunctionRevision>[] = [
     { title: "Revision", main: true, cell: ({ number }) => number },
     { title: "State", cell: (revision) => <Phase phase={revisionState(of, revision)} /> },
+    ...(of.status?.revisions?.some(({ commit }) => commit !== undefined) ? [commitColumn] : []),
     { title: "Last failure", wide: true, cell: ({ failure }) => failure?.message.split("\n")[0] },
     { title: "Created", wide: true, cell: ({ creationTime }) => <Ago time={creationTime} /> },
     ...(mayRollBack ? [rollback] : []),

@@ -12,6 +12,7 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
+import { loadPastReplicas } from "#kube/past-replicas.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { isSourceEntry, runUidOf } from "#stores/location.ts";
 import type { ArtifactStore, CacheStore, StoredRun } from "#stores/port.ts";
@@ -46,7 +47,7 @@ const { runs, workflowruns, persistentworkspaces, ...otherKinds } = kindRecords;
  * References can move during the scan, from a WorkflowRun to the Run that consumes them, or from a Run to the
  * WorkflowRun that records its result. They are written to the new holder before the old holder is deleted. So a
  * reference that was in no WorkflowRun before the Runs were listed, and in no listed Run, is either in a WorkflowRun
- * afterwards or does not exist.
+ * afterwards or does not exist. Functions also follow the Runs, because a replica is recorded before it is deleted.
  */
 export const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowruns, ...Object.values(otherKinds)];
 
@@ -204,8 +205,10 @@ async function keepReferenced(
   signal: AbortSignal,
 ): Promise<void> {
   if (unclaimed.size === 0) return;
-  for await (const { entry, artifacts = [], uploads = [] } of referencesIn(deps, kind, signal)) {
+  for await (const { entry, artifacts = [], uploads = [], pastReplicasOf } of referencesIn(deps, kind, signal)) {
     if (entry !== undefined) unclaimed.delete(entry);
+    if (pastReplicasOf !== undefined)
+      for (const { uid } of await loadPastReplicas(deps.client, pastReplicasOf, { signal })) unclaimed.delete(uid);
     for (const ref of artifacts) if (ref !== undefined) unclaimed.delete(runUidOf(ref) ?? "");
     const targets = uploads.flatMap((digest) => (digest === undefined ? [] : uploadTargets(deps.store, digest)));
     for (const { runUid } of targets) unclaimed.delete(runUid);

@@ -1,4 +1,5 @@
 /** The status writes of an attempt: the claim, and the result. */
+import type { RunUsage } from "#api/kinds/limits.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { isMovable } from "#api/sources/git.ts";
 import { asError } from "#kube/outcome.ts";
@@ -86,7 +87,7 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
     context,
     attempt,
     (now) => {
-      const { usage } = attempt;
+      const usage = usageOf(attempt, outcome);
       const event = { ...outcomeEvent(outcome, retryOfAttempt(attempt), now), ...(usage && { usage }) };
       return event.type === "SUCCEED" && attempt.chunk ? { ...event, chunk: attempt.chunk } : event;
     },
@@ -94,6 +95,13 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
     () => false,
   );
   return written.kind === "fenced" ? { type: "FENCED" } : { type: "REPORTED" };
+}
+
+/** A Function starts many replicas, and needs no record of those that printed nothing. */
+function usageOf({ usage, run, log, wasResumed }: Attempt, { kind }: AttemptOutcome): RunUsage | undefined {
+  const isCounted = run.spec.mode?.function !== undefined && kind === "Succeeded" && !wasResumed;
+  const logRecords = isCounted ? log.finalRecordCount : undefined;
+  return usage && { ...usage, ...(logRecords !== undefined && { logRecords }) };
 }
 
 /** The outcome that is reported instead when the API server rejects the program's result. */

@@ -43,12 +43,15 @@ export class Attempt {
   sharing: SharingReview | undefined;
   /** After an agent restart, resolves when the log masks the tokens that the program already has. */
   tokensMasked: Promise<void> | undefined;
+  /** Whether an earlier agent started the attempt. */
+  readonly wasResumed: boolean;
   readonly #deps: AgentDeps;
 
   constructor(run: Run, deps: AgentDeps) {
     this.#deps = deps;
     this.log = new AttemptLog(deps);
     this.run = run;
+    this.wasResumed = run.status?.phase !== "Scheduled";
     // The claim increments the attempt number of a Scheduled Run.
     this.number = (run.status?.attempt ?? 0) + (run.status?.phase === "Scheduled" ? 1 : 0);
     this.layout = layoutOf(deps, run, Math.max(1, this.number));

@@ -12,7 +12,7 @@ import { isDirectoryName, runParents, workspaceLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { propertiesOf } from "#util/json.ts";
-import { Semaphore } from "../semaphore.ts";
+import { Semaphore } from "#util/semaphore.ts";
 import { overBudget, type UnusedInstallation } from "./budget.ts";
 
 export interface InstallationUser {

@@ -1,6 +1,6 @@
 import type { CodeContext } from "#api/sessions/code.ts";
-import { Semaphore } from "#runtime/agent/semaphore.ts";
 import type { Clock } from "#system/ports.ts";
+import { Semaphore } from "#util/semaphore.ts";
 import { CodeFailure } from "./errors.ts";
 import type { CodeListener, Interpreter } from "./interpreter.ts";
 

@@ -47,6 +47,10 @@ export class AttemptLog {
     return [...this.secrets, ...this.#tokens, ...this.#maskedSecretValues];
   }
 
+  get finalRecordCount(): number | undefined {
+    return this.#log?.finalRecordCount;
+  }
+
   keepSecret(secrets: readonly string[]): void {
     this.#secrets = secrets;
     this.#mask = undefined;

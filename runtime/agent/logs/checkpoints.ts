@@ -1,7 +1,7 @@
 import { logKey } from "#runtime/logs/spool.ts";
 import { isRetryable, type LogTarget } from "#stores/port.ts";
 import type { BasePorts, Cancel } from "#system/ports.ts";
-import { Semaphore } from "../semaphore.ts";
+import { Semaphore } from "#util/semaphore.ts";
 
 /** How long new output waits for its upload. A lost Pod may lose 30 seconds, which leaves 10 for the upload itself. */
 const delayMs = 20_000;

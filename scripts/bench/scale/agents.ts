@@ -6,8 +6,8 @@ import { runs } from "#api/resources.ts";
 import { unfinishedRuns } from "#api/runs/spec.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
-import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
+import { Semaphore } from "#util/semaphore.ts";
 import { timestamp } from "#util/time.ts";
 import type { ControlPlane } from "./control-plane.ts";
 

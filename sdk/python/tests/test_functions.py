@@ -99,6 +99,15 @@ def test_the_asynchronous_client_deploys_a_folder_and_reads_its_log(tmp_path: Pa
     asyncio.run(asyncio.wait_for(work(), 60))
 
 
+def test_the_log_includes_deleted_replicas(tmp_path: Path) -> None:
+    with Cluster(find(None, None, None, None, None, None)) as cluster:
+        for version in range(6):
+            cluster.deploy_function("history", handler(tmp_path, f": print({version})"))
+            cluster.call_function("history")
+        assert [line.message for line in cluster.function_logs("history", follow=False)][:5] == list("01234")
+        cluster.delete_function("history")
+
+
 def test_a_call_avoids_a_gateway_that_cannot_be_reached() -> None:
     both = find(None, None, None, None, None, None)
     with Cluster(replace(both, known_gateway=replace(both.gateway, url="https://localhost:1"))) as cluster:

@@ -1,5 +1,4 @@
 /** Deploys a function as a Function where possible, and otherwise as a single Run. */
-import { acceptsCalls } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions } from "#api/resources.ts";
@@ -13,13 +12,10 @@ import {
   applyFunction,
   awaitRollout,
   findFunction,
-  findRun,
   type Labeled,
   type RolloutOptions,
   removeFunctionRun,
 } from "./manage.ts";
-import { loadBeside, restoreAfter, runPredecessor } from "./predecessor.ts";
-import { listReplicas } from "./replicas.ts";
 import { rolloutTimedOut } from "./rollout.ts";
 import { hasScaling, type Scaling } from "./scaling.ts";
 import { deploySingleRun } from "./single-run.ts";
@@ -73,27 +69,8 @@ export async function deployFunction(
     return asSingleRun(reason);
   }
   for (const warning of applied.warnings ?? []) onWarning(warning);
-  const current = await rolloutBesideRun(applied, options, context);
+  const current = await awaitRollout(applied, context, options);
   return { function: current, replacedRun: await removeFunctionRun(name, context, signal) };
-}
-
-/**
- * Waits for a rollout. If the Runtime stays full, a function Run of the same name gives up its slot, and calls wait
- * meanwhile.
- */
-async function rolloutBesideRun(
-  applied: FunctionResource,
-  options: RolloutOptions,
-  context: ClientContext,
-): Promise<FunctionResource> {
-  const { name } = applied.metadata;
-  const run = await findRun(name, context);
-  const rollout = awaitRollout(applied, context, options);
-  if (run === undefined || !acceptsCalls(run)) return rollout;
-  const predecessor = runPredecessor(run, context);
-  return loadBeside(predecessor, rollout, () => listReplicas(name, context), context).catch((error: unknown) =>
-    restoreAfter(error, predecessor, context),
-  );
 }
 
 /** Names what a Run supports and a Function does not. */

@@ -2,8 +2,10 @@
 import { rollbackTarget } from "#api/functions/replicas.ts";
 import type { FunctionResource, FunctionSpec, FunctionTemplate } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
+import { annotations } from "#api/labels.ts";
 import { functions, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
+import { isMovable } from "#api/sources/git.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { pathOf } from "#kube/resource.ts";
@@ -13,6 +15,7 @@ import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
 import type { Clock } from "#system/ports.ts";
+import { timestamp } from "#util/time.ts";
 import { endFunctionRun, isFunction, requireFunctionRun } from "./function-runs.ts";
 import { removalWarnings } from "./removals.ts";
 import { isSettled, isSuperseded, requireRolledOut, rolloutTimedOut } from "./rollout.ts";
@@ -95,7 +98,11 @@ export async function applyFunction(
       if (labels !== undefined) await client.of(functions).patch(before.metadata, { metadata: { labels } });
       return patchSpec(
         before,
-        [{ op: "add", path: "/spec/template/spec", value: spec }, ...scalingPatch(before.spec, scaling)],
+        [
+          { op: "add", path: "/spec/template/spec", value: spec },
+          ...refetchPatch(before.spec, spec, context.clock),
+          ...scalingPatch(before.spec, scaling),
+        ],
         context,
       );
     }
@@ -258,6 +265,16 @@ export async function functionDeleted(
 }
 
 type PatchOperation = { readonly op: "add" | "remove"; readonly path: string; readonly value?: unknown };
+
+/** A revision stays on one commit, so only a new revision fetches the latest commit of a branch. */
+function refetchPatch({ template: { metadata } }: FunctionSpec, { source }: RunSpec, clock: Clock): PatchOperation[] {
+  if (!isMovable(source)) return [];
+  const value = {
+    ...metadata,
+    annotations: { ...metadata?.annotations, [annotations.deployedAt]: timestamp(clock.now()) },
+  };
+  return [{ op: "add", path: "/spec/template/metadata", value }];
+}
 
 function scalingPatch(spec: FunctionSpec, scaling: Scaling): PatchOperation[] {
   if (!hasScaling(scaling)) return [];

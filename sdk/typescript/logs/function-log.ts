@@ -1,17 +1,21 @@
 /** Merges the logs of the replicas of a Function. */
 import { EventEmitter, on } from "node:events";
+import { hasEmptyLog } from "#api/functions/past-replicas.ts";
 import { replicaSelector } from "#api/functions/replicas.ts";
 import type { LogItem } from "#api/logs/api.ts";
 import { functions, runs } from "#api/resources.ts";
 import { createInformer } from "#kube/informer.ts";
+import { loadPastReplicas } from "#kube/past-replicas.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { findFunction, functionDeleted, ifVisible } from "#sdk/functions/manage.ts";
 import { isReplicaNamed, listReplicas } from "#sdk/functions/replicas.ts";
 import { silentLogger } from "#system/silent-logger.ts";
-import { timestamp } from "#util/time.ts";
+import { Semaphore } from "#util/semaphore.ts";
+import { parseTime, timestamp } from "#util/time.ts";
+import { allRecords, concurrentReads, newestRecords, type ReplicaLogs } from "./function-history.ts";
 import { createLogs, fromStart, type RunLogOptions } from "./logs.ts";
-import { mergeByTime, type ReplicaLogItem } from "./merge.ts";
+import type { ReplicaLogItem } from "./merge.ts";
 
 type Batch = readonly ReplicaLogItem[];
 
@@ -39,10 +43,12 @@ export async function* readFunctionLog(
 ): AsyncGenerator<Batch> {
   const { client, namespace, clock } = context;
   const logs = createLogs({ ...context, transport: client.transport });
-  const replicas = (await listReplicas(name, context)).map(({ metadata }) => metadata.name);
-  if (replicas.length === 0) await client.of(functions).get({ name, namespace });
+  const { current, past } = await replicasWithLogs(name, options, context, signal);
   /** The position after the records that were read, or null if the rest of the log is unavailable. */
   const cursors = new Map<string, string | null>();
+  const pastNames = new Set(past.map((replica) => replica.name));
+  /** A store can have removed the logs of thousands of replicas, so they share one notice. */
+  const lost: ReplicaLogItem[] = [];
 
   /** One replica's log can disappear with its Run or its Pod. That must not end the logs of the others. */
   async function* tolerant(replica: string, batches: AsyncIterable<readonly LogItem[]>): AsyncGenerator<Batch> {
@@ -52,16 +58,23 @@ export async function* readFunctionLog(
       if (!(error instanceof StatusError) || error.code < 404 || error.code === 429) throw error;
       cursors.set(replica, null);
       if (error.code === 404) return;
-      yield [{ replica, attempt: 1, time: timestamp(clock.now()), stream: "system", message: error.message }];
+      const notice = {
+        replica,
+        attempt: 1,
+        time: timestamp(clock.now()),
+        stream: "system",
+        message: error.message,
+      } as const;
+      if (pastNames.has(replica)) lost.push(notice);
+      else yield [notice];
     }
   }
 
+  const requests = new Semaphore(concurrentReads);
   async function* existing(replica: string): AsyncGenerator<readonly LogItem[]> {
     for (let { cursor } = options; ; ) {
-      const page = await logs
-        .getLogs(namespace, replica, { ...options, cursor })
-        .do(signal)
-        .snapshot();
+      const request = logs.getLogs(namespace, replica, { ...options, cursor }).do(signal);
+      const page = await requests.run(request.snapshot, signal ?? new AbortController().signal);
       cursors.set(replica, page.cursor);
       if (page.items.length > 0) yield page.items;
       if (page.items.length === 0 || cursor === undefined) return;
@@ -69,9 +82,14 @@ export async function* readFunctionLog(
     }
   }
 
-  const merged = mergeByTime(replicas.map((replica) => tolerant(replica, existing(replica))));
-  if (options.cursor !== undefined) yield* merged;
-  else yield (await Array.fromAsync(merged)).flat().slice(-(options.tailLines ?? 100));
+  const history = { current, past, read: (replica: string) => tolerant(replica, existing(replica)) };
+  if (options.cursor !== undefined) yield* allRecords(history);
+  else yield await newestRecords(history, options.tailLines ?? 100);
+  const [notice] = lost;
+  if (notice !== undefined) {
+    const which = lost.length === 1 ? "log of 1 earlier replica is" : `logs of ${lost.length} earlier replicas are`;
+    yield [{ ...notice, message: `the ${which} not available: ${notice.message}` }];
+  }
   if (!options.follow) return;
 
   yield* followReplicas(name, context, signal, (replica, stop) =>
@@ -86,6 +104,28 @@ export async function* readFunctionLog(
       })(),
     ),
   );
+}
+
+/** @throws StatusError 404 if there is no such Function */
+async function replicasWithLogs(
+  name: string,
+  { sinceTime }: RunLogOptions,
+  context: ClientContext,
+  signal: AbortSignal | undefined,
+): Promise<Pick<ReplicaLogs, "current" | "past">> {
+  const { client, namespace } = context;
+  // A replica is recorded before it is deleted, so reading the Runs first misses none.
+  const replicas = await listReplicas(name, context);
+  const found = await (replicas.length === 0
+    ? client.of(functions).get({ name, namespace })
+    : findFunction(name, context));
+  const records = (found && (await ifVisible(loadPastReplicas(client, found, { signal })))) ?? [];
+  const past = new Map(records.map((record) => [record.name, record]));
+  for (const { metadata } of replicas) past.delete(metadata.name);
+  return {
+    current: replicas.filter((run) => !hasEmptyLog(run)).map(({ metadata }) => metadata.name),
+    past: [...past.values()].filter(({ endTime }) => (parseTime(endTime) ?? 0) >= (parseTime(sinceTime) ?? 0)),
+  };
 }
 
 /**
@@ -116,7 +156,7 @@ async function* followReplicas(
     labelSelector: replicaSelector(name),
   });
   informer.onChange((old, run) => {
-    if (old !== undefined || run === undefined || !isReplicaNamed(run, name)) return;
+    if (old !== undefined || run === undefined || !isReplicaNamed(run, name) || hasEmptyLog(run)) return;
     reading++;
     pull(open(run.metadata.name, stop));
   });

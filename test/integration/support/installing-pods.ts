@@ -15,10 +15,10 @@ import { PackageMemory } from "#runtime/agent/dependencies/memory.ts";
 import { obtain } from "#runtime/agent/dependencies/obtain.ts";
 import { shareInstallations } from "#runtime/agent/dependencies/store/create.ts";
 import { sweepInstallations } from "#runtime/agent/dependencies/store/sweep.ts";
-import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { DiskSpace } from "#runtime/agent/storage/disk-space.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
 import { eventually } from "#system/testing/eventually.ts";
+import { Semaphore } from "#util/semaphore.ts";
 import { folderOf } from "../../support/folders.ts";
 import { AgentFixture } from "./agent-fixture.ts";
 

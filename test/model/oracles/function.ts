@@ -4,6 +4,7 @@ interface Revision {
   readonly number: number;
   readonly hash: string;
   readonly deployed?: boolean;
+  readonly commit?: string;
   readonly failure?: { readonly run: string };
 }
 
@@ -65,6 +66,9 @@ export const functionOracle: Oracle = {
         after.phase === "Deployed" || deployedHash(after) === deployedHash(before),
       "a template that was deployed stays marked": revisionsOf(before).every(
         (old) => !old.deployed || revisions.some(({ hash, deployed }) => hash === old.hash && deployed),
+      ),
+      "a template keeps its commit": revisionsOf(before).every((old) =>
+        revisions.some(({ hash, commit }) => hash === old.hash && commit === old.commit),
       ),
       "in Deployed, the latest revision is the deployed one":
         after.phase !== "Deployed" || (after.deployedRevision === after.revision && latest?.deployed === true),

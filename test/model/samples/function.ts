@@ -26,7 +26,7 @@ const failure = { run: "greet-5", reason: "StartFailed", message: "syntax error"
 export const afterFailedReplica = restoreFunction({
   phase: "Progressing",
   revision: 1,
-  revisions: [{ number: 1, hash: "a", name: "greet-a", creationTime: time, failure }],
+  revisions: [{ number: 1, hash: "a", name: "greet-a", creationTime: time, commit: "1".repeat(40), failure }],
 });
 
 export const functionWalk: Walk = {

@@ -40,7 +40,7 @@ function situation(
       replicas,
       desired: 2,
       openPods: () => [],
-      isRuntimeStuck: () => false,
+      isRuntimeGrowing: false,
       rejection: undefined,
       now,
     },

@@ -6,9 +6,12 @@ or throws its `StatusError` into the generator.
 
 from __future__ import annotations
 
+import json
+import re
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Generator, Mapping, Sequence
+from datetime import datetime, timezone
 from time import monotonic
 from typing import Any, TypeVar
 
@@ -174,14 +177,20 @@ class ApiServerFunctions(Functions):
         if not (yield from self._replace_run(name)) and found is None:
             yield self._get(name)  # reports why the Function could not be read
 
-    def read_logs(self, name: str, cursors: dict[str, str]) -> Steps[list[LogLine] | None]:
-        """Returns the lines of all replicas after `cursors`, and advances `cursors`. None if there is no such Function."""
+    def read_logs(self, name: str, cursors: dict[str, str], *, with_past: bool = False) -> Steps[list[LogLine] | None]:
+        """Returns the lines of all replicas after `cursors`, and advances `cursors`. None if there is no such Function.
+
+        With `with_past`, it includes the replicas that the Function has deleted.
+        """
         if len(name) > 63:
             return None
         listed = yield from _if_visible(Request("GET", self._path("runs"), {"labelSelector": f"kruntimes.io/function={name}"}))
         replicas = [run["metadata"]["name"] for run in (listed or {}).get("items", []) if _is_replica(run, name)]
         if not replicas and (yield from _if_visible(self._get(name))) is None:
             return None
+        if with_past:
+            # A replica is recorded before it is deleted, so reading the Runs first misses none.
+            replicas = list(dict.fromkeys([*(yield from self._past_replicas(name)), *replicas]))
         lines: list[LogLine] = []
         for replica in replicas:
             try:
@@ -193,6 +202,21 @@ class ApiServerFunctions(Functions):
                 if error.code not in (404, 409, 410):
                     raise
         return sorted(lines, key=lambda line: line.time or "")
+
+    def _past_replicas(self, name: str) -> Steps[list[str]]:
+        """Returns the names in the pages of `status.pastReplicas`. The log API verifies the pages."""
+        names: list[str] = []
+        seen: set[str] = set()
+        while True:
+            found = yield from _if_visible(self._get(name))
+            pages = [page for page in (found or {}).get("status", {}).get("pastReplicas", []) if page["name"] not in seen]
+            if not pages:
+                return names
+            # The controller replaces the last page to add a record, so the Function is read again afterwards.
+            for page in pages:
+                seen.add(page["name"])
+                if (stored := (yield from _if_visible(self._get_revision(page)))) is not None:
+                    names += [record["name"] for record in json.loads(stored["data"]["replicas"])]
 
     def _get(self, name: str) -> Request:
         return Request("GET", self._path("functions", name))
@@ -244,7 +268,7 @@ class ApiServerFunctions(Functions):
                     if error.reason != "AlreadyExists":
                         raise
             elif "deletionTimestamp" not in before["metadata"]:
-                return (yield from self._patch(name, {"template/spec": spec, **_scaled(before["spec"], scaling)}))
+                return (yield from self._patch(name, {**_template_fields(before, spec), **_scaled(before["spec"], scaling)}))
             yield POLL
 
     def _scale(self, name: str, scaling: Object) -> Steps[Object]:
@@ -288,6 +312,17 @@ class ApiServerFunctions(Functions):
 
     def _path(self, *parts: str) -> str:
         return resource_path(self._namespace, *parts)
+
+
+def _template_fields(before: Object, spec: Object) -> Object:
+    """A revision stays on one commit, so only a new revision fetches the latest commit of a branch."""
+    source = spec.get("source", {})
+    if "repoURL" not in source or re.fullmatch(r"[0-9a-fA-F]{40}|[0-9a-fA-F]{64}", source.get("commitSHA", "")):
+        return {"template/spec": spec}
+    metadata = before["spec"]["template"].get("metadata", {})
+    now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+    marked = {**metadata, "annotations": {**metadata.get("annotations", {}), "kruntimes.io/deployed-at": now}}
+    return {"template/spec": spec, "template/metadata": marked}
 
 
 def _scaled(spec: Mapping[str, Any], scaling: Object) -> Object:

@@ -39,7 +39,7 @@ class LogMethods(Feature):
         """Yields the merged log lines of a function's replicas. By default, it follows them until the function is deleted."""
         require_logs(self._api)
         functions, cursors = ApiServerFunctions(self.namespace), dict[str, str]()
-        lines = perform(self._api, functions.read_logs(name, cursors))
+        lines = perform(self._api, functions.read_logs(name, cursors, with_past=True))
         if lines is None:
             # A function can also be a single Run.
             for line in run_logs(self._api, name, follow):
