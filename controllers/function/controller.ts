@@ -28,7 +28,7 @@ import { recordFailures } from "./failures.ts";
 import { functionObservers } from "./observe.ts";
 import { deployedRevision, latestRevision, type ObservedState, type Rejection } from "./observed-state.ts";
 import { recordReplicas } from "./past-replicas.ts";
-import { plan, type ReplicaChange } from "./plan.ts";
+import { isPodOverdue, plan, type ReplicaChange } from "./plan.ts";
 import { keepsReplicas, replicaOf } from "./replicas.ts";
 import { report } from "./report.ts";
 import { pruneRevisions, saveRevision, templateHash } from "./revisions.ts";
@@ -176,7 +176,11 @@ export function createFunctionController(
 
   function step(gathered: Gathered, time: ReconcileTimer): Decision<FunctionStatus, Effect> {
     const { now } = time;
-    const observed = { ...gathered, desired: desiredReplicas(gathered, time) };
+    const observed = {
+      ...gathered,
+      desired: desiredReplicas(gathered, time),
+      isRuntimeGrowing: gathered.isRuntimeGrowing && !isPodOverdue(gathered, time),
+    };
     const old = observed.owner.status ?? functionStatus(restoreFunction(undefined));
     const settled = settle({
       machine: functionMachine,

@@ -24,6 +24,9 @@ export type ReplicaChange =
 /** How long a new replica waits for a free slot before an older replica gives up its slot. */
 const slotWaitMs = 5000;
 
+/** How long a new replica waits for a Pod that the Runtime is adding. That Pod may never become ready. */
+const podWaitMs = 120_000;
+
 /** The number of finished replicas that are kept as Runs. Older replicas leave only a record of their logs. */
 const keptFinished = 3;
 
@@ -111,6 +114,15 @@ const createdAt = ({ run }: Replica): number => parseTime(run.metadata.creationT
 
 export const waitsForSlot = ({ run: { status } }: Replica): boolean =>
   status?.phase === "Pending" && lacksCapacity(status.reason);
+
+/** Whether a replica of the latest template has waited so long that the Runtime no longer counts as growing. */
+export const isPodOverdue = (
+  { replicas, hash }: Pick<ObservedState, "replicas" | "hash">,
+  { hasPassed }: ReconcileTimer,
+): boolean =>
+  replicas.some(
+    (replica) => replica.hash === hash && waitsForSlot(replica) && hasPassed(createdAt(replica) + podWaitMs),
+  );
 
 /** Whether the slot of a replica of another revision is enough for a waiting replica. */
 function fitsInPlaceOf({ hash, run: { spec } }: Replica, other: Replica): boolean {

@@ -38,7 +38,7 @@ export function openPods({ pods, runs, runtimes }: Caches, owner: FunctionResour
     }));
 }
 
-/** Whether the Runtime is starting Pods that the cluster has capacity for. */
+/** Whether the Runtime lacks Pods and reports no shortage. Only a Runtime with `maxResources` reports shortages. */
 export function isRuntimeGrowing({ runtimes }: Caches, owner: FunctionResource): boolean {
   const { readyReplicas = 0, desiredReplicas = 0, shortages } = runtimes.get(runtimeKey(owner))?.status ?? {};
   return readyReplicas < desiredReplicas && shortages === undefined;

@@ -10,6 +10,7 @@ import { controllerRevisions, pods } from "#kube/builtin.ts";
 import { namespace } from "./cluster.ts";
 import { explainFailure } from "./failure.ts";
 import { createFaultFreeSimulation } from "./fault-free.ts";
+import type { ClusterLimits } from "./limited-cluster.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { functionRules, replicasOf } from "./rules/functions.ts";
 import { simulate } from "./simulate.ts";
@@ -21,8 +22,12 @@ const broken = templateOf("bash", "broken");
 const versionOf = ({ spec }: Run) => /^# (.*)/.exec(spec.source?.inline ?? "")?.[1];
 
 /** Deploys version `one` on a Runtime with two Pods of two slots, and waits until it is ready. */
-async function deployed(spec: Partial<FunctionSpec> = { replicas: 2 }, runtime: Partial<RuntimeSpec> = {}) {
-  const simulation = await createFaultFreeSimulation({ replicas: 2, ...runtime }, 2000);
+async function deployed(
+  spec: Partial<FunctionSpec> = { replicas: 2 },
+  runtime: Partial<RuntimeSpec> = {},
+  limits?: ClusterLimits,
+) {
+  const simulation = await createFaultFreeSimulation({ replicas: 2, ...runtime }, 2000, undefined, undefined, limits);
   const { cluster } = simulation;
   cluster.addRules(functionRules(cluster, cluster.report));
   await simulation.elapse(5000);
@@ -201,6 +206,16 @@ test("on a full Runtime, a broken revision takes one slot at most, and gives it 
   await fn.change({ template: broken });
   await fn.elapse(120_000);
   expect([fn.status()?.phase, fn.versions(), Math.min(...fn.counts)]).toEqual(["Failed", Array(4).fill("one"), 3]);
+});
+
+test("a rollout on a full Runtime stops waiting for a Pod that never starts", async () => {
+  const containers = [{ name: "runtime", image: "bash:5", resources: { requests: { cpu: "1" } } }];
+  using fn = await deployed({ replicas: 4 }, { replicas: 3, template: { spec: { containers } } }, { cpu: 2 });
+  await fn.change({ template: working("two") });
+  await fn.elapse(100_000);
+  expect(fn.versions()).toEqual(Array(4).fill("one"));
+  await fn.elapse(80_000);
+  expect([fn.status()?.phase, fn.versions(), Math.min(...fn.counts)]).toEqual(["Deployed", Array(4).fill("two"), 3]);
 });
 
 test.each([1, 2])("a full pool that autoscales adds a Pod for a rollout of %i replicas", async (replicas) => {
