@@ -4,6 +4,7 @@ import { runs, runtimes } from "#api/resources.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { deployFunctionRun } from "./function-runs.ts";
+import { deploySingleRun } from "./single-run.ts";
 
 const namespace = "default";
 const metadata = { name: "greet", namespace };
@@ -83,4 +84,23 @@ test("a task with the same name is not replaced", async () => {
   await plane.client.of(runs).delete(metadata);
   await plane.create(runs, { metadata, spec: { runtime: "bash", source: { inline: "x" } } });
   expect(await deploy()).toBe('Run "greet" already exists and is not a function');
+});
+
+test("a branch is deployed at the commit that the check has loaded", async () => {
+  const commit = "a".repeat(40);
+  const kind = plane.client.of(runs);
+  const fromBranch = { ...spec, source: { repoURL: "https://example.com/a.git" } };
+  const context = { ...plane, namespace, random: seededRandom(1) };
+  const deployed = deploySingleRun({ name: "greet" }, fromBranch, context, () => {}, undefined);
+  await plane.settle();
+  const { items } = await kind.list({ namespace });
+  const check = { namespace, name: items.find((run) => run.metadata.name !== "greet")?.metadata.name ?? "" };
+  for (const status of [{ phase: "Scheduled" }, { phase: "Running" }, { phase: "Ready", commit }])
+    await kind.patch(check, { status }, { subresource: "status" });
+  await plane.until(async () => (await current())?.spec.termination !== undefined);
+  await move("Finalizing", "Succeeded");
+  await plane.until(async () => (await current())?.spec.source?.repoURL !== undefined);
+  await move("Scheduled", "Running", "Ready");
+  await deployed;
+  expect((await current())?.spec.source?.commitSHA).toBe(commit);
 });

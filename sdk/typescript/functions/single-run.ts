@@ -7,6 +7,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal, lacksCapacity } from "#api/runs/spec.ts";
 import { isTree } from "#api/sources/folder.ts";
+import { atCommit } from "#api/sources/git.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isForbidden, isOverQuota } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -36,25 +37,26 @@ export async function deploySingleRun(
       : found && !found.metadata.deletionTimestamp
         ? functionPredecessor(found, await deployedSpec(found, context), context)
         : undefined;
-  let hasLoaded = false;
+  /** The code that has loaded, with a branch replaced by the commit that was checked. */
+  let loaded: RunSpec | undefined;
   try {
     // In a workspace, the check would overwrite the file that the previous Run is serving.
     if (predecessor !== undefined && (!predecessor.spec.workspace || isTree(spec.source))) {
-      hasLoaded = await checkLoads(name, spec, context, warn, signal).then(
-        () => true,
+      loaded = await checkLoads(name, spec, context, warn, signal).then(
+        (commit) => atCommit(spec, commit),
         // A quota or a Role may allow only one Run. Unlike a Function, a Run has no history to lose.
-        (error: unknown) => (!found && (isOverQuota(error) || isForbidden(error)) ? false : Promise.reject(error)),
+        (error: unknown) => (!found && (isOverQuota(error) || isForbidden(error)) ? undefined : Promise.reject(error)),
       );
     }
     // Code that has loaded is always deployed.
-    if (!hasLoaded) signal?.throwIfAborted();
+    if (loaded === undefined) signal?.throwIfAborted();
     for (const warning of removalWarnings(predecessor?.spec ?? run?.spec, spec)) warn(warning);
     if (found !== undefined) {
       await removeFunction(found, context);
       warn(deletionWarning(found));
     }
     const { status } = await deployFunctionRun(
-      { metadata: { name, ...(labels && { labels }) }, spec },
+      { metadata: { name, ...(labels && { labels }) }, spec: loaded ?? spec },
       context,
       signal,
     );
@@ -62,19 +64,22 @@ export async function deploySingleRun(
     if (status?.phase !== "Ready")
       throw new FunctionNotReadyError(name, status?.message, predecessor ? {} : { run: name });
   } catch (error) {
-    if (predecessor === undefined || (hasLoaded && error === signal?.reason)) throw error;
+    if (predecessor === undefined || (loaded !== undefined && error === signal?.reason)) throw error;
     await restoreAfter(error, predecessor, context);
   }
 }
 
-/** Loads the code in a temporary Run. A Run that fails is kept for a while, so that its log can be read. */
+/**
+ * Loads the code in a temporary Run. A Run that fails is kept for a while, so that its log can be read.
+ * @returns the commit that the Run fetched, if the source is a branch or a tag
+ */
 async function checkLoads(
   name: string,
   spec: RunSpec,
   context: ClientContext,
   warn: (text: string) => void,
   signal: AbortSignal | undefined,
-): Promise<void> {
+): Promise<string | undefined> {
   const kind = context.client.of(runs);
   const generated = { generateName: `${name.slice(0, 50).replaceAll(".", "-")}-check-` };
   const { metadata: unused } = await createRun({ metadata: generated, spec }, context, { dryRun: "All" });
@@ -100,4 +105,5 @@ async function checkLoads(
     if (!isTerminal(status?.phase)) await endFunctionRun({ metadata }, context);
   }
   if (status?.phase !== "Ready") throw new FunctionNotReadyError(name, status?.message, { run: metadata.name });
+  return status.commit;
 }
