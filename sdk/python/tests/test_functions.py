@@ -1,6 +1,7 @@
 """Deploys and manages functions on the cluster that `npm run test:python` starts."""
 
 import asyncio
+import json
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -8,8 +9,9 @@ from pathlib import Path
 import pytest
 from kruntimes import Cluster, FunctionNotReadyError, StatusError, connect_async
 from kruntimes.endpoints import find
+from kruntimes.functions import ApiServerFunctions
 from kruntimes.kept_settings import with_kept_settings
-from kruntimes.requests import json_request
+from kruntimes.requests import Request, json_request
 from kruntimes.settings import env_of
 
 
@@ -106,6 +108,33 @@ def test_the_log_includes_deleted_replicas(tmp_path: Path) -> None:
             cluster.call_function("history")
         assert [line.message for line in cluster.function_logs("history", follow=False)][:5] == list("01234")
         cluster.delete_function("history")
+
+
+def test_the_log_survives_an_error_and_stops_where_the_logs_are_lost() -> None:
+    records = [{"name": f"f-{index}", "endTime": f"{index:04}"} for index in range(1000)]
+    opened: list[int] = []
+
+    def respond(request: Request) -> object:
+        if not request.path.endswith("/log"):
+            return {"items": [], "status": {"pastReplicas": [{"name": "page"}]}, "data": {"replicas": json.dumps(records)}}
+        index = int(request.path.split("/")[-2].removeprefix("f-"))
+        if index in opened:
+            return {"items": []}
+        opened.append(index)
+        if index not in (997, 999):
+            raise StatusError(503 if index == 998 else 409, "", "no log")
+        return {"items": [{"stream": "stdout", "message": str(index), "time": str(index)}], "cursor": "end"}
+
+    steps = ApiServerFunctions("default").read_logs("f", {}, with_past=True)
+    with pytest.raises(StopIteration) as end:
+        step = next(steps)
+        while isinstance(step, Request):
+            try:
+                step = steps.send(respond(step))
+            except StatusError as error:
+                step = steps.throw(error)
+    assert [line.message for line in end.value.value] == ["997", "999", "the logs of 998 earlier replicas are not available: no log"]
+    assert len(opened) == 16
 
 
 def test_a_call_avoids_a_gateway_that_cannot_be_reached() -> None:

@@ -48,7 +48,8 @@ export async function* readFunctionLog(
   const cursors = new Map<string, string | null>();
   const pastNames = new Set(past.map((replica) => replica.name));
   /** A store can have removed the logs of thousands of replicas, so they share one notice. */
-  const lost: ReplicaLogItem[] = [];
+  const lost = new Set<string>();
+  const notices: ReplicaLogItem[] = [];
 
   /** One replica's log can disappear with its Run or its Pod. That must not end the logs of the others. */
   async function* tolerant(replica: string, batches: AsyncIterable<readonly LogItem[]>): AsyncGenerator<Batch> {
@@ -65,8 +66,10 @@ export async function* readFunctionLog(
         stream: "system",
         message: error.message,
       } as const;
-      if (pastNames.has(replica)) lost.push(notice);
-      else yield [notice];
+      if (pastNames.has(replica)) {
+        lost.add(replica);
+        notices.push(notice);
+      } else yield [notice];
     }
   }
 
@@ -82,12 +85,20 @@ export async function* readFunctionLog(
     }
   }
 
-  const history = { current, past, read: (replica: string) => tolerant(replica, existing(replica)) };
+  const history: ReplicaLogs = {
+    current,
+    past,
+    read: (replica) => tolerant(replica, existing(replica)),
+    isUnavailable: (replica) => cursors.get(replica) === null,
+    onSkipped(replicas) {
+      for (const replica of replicas) lost.add(replica.name);
+    },
+  };
   if (options.cursor !== undefined) yield* allRecords(history);
   else yield await newestRecords(history, options.tailLines ?? 100);
-  const [notice] = lost;
+  const [notice] = notices;
   if (notice !== undefined) {
-    const which = lost.length === 1 ? "log of 1 earlier replica is" : `logs of ${lost.length} earlier replicas are`;
+    const which = lost.size === 1 ? "log of 1 earlier replica is" : `logs of ${lost.size} earlier replicas are`;
     yield [{ ...notice, message: `the ${which} not available: ${notice.message}` }];
   }
   if (!options.follow) return;

@@ -27,6 +27,8 @@ Steps = Generator[Request | float, Any, T]
 """An operation. A number is a pause in seconds."""
 
 POLL = 0.2
+LOG_GROUP_SIZE = 8
+"""The number of past replicas in a group, as in the TypeScript SDK."""
 
 
 def scaling_of(replicas: int | None, min_replicas: int | None, max_replicas: int | None) -> Object:
@@ -170,6 +172,11 @@ class GatewayFunctions(Functions):
 
 
 class ApiServerFunctions(Functions):
+    def __init__(self, namespace: str) -> None:
+        super().__init__(namespace)
+        # Following a log polls each replica, but its error is reported once.
+        self._reported_replicas: set[str] = set()
+
     def delete(self, name: str) -> Steps[None]:
         found = yield from _if_visible(self._get(name))
         if found is not None:
@@ -188,35 +195,65 @@ class ApiServerFunctions(Functions):
         replicas = [run["metadata"]["name"] for run in (listed or {}).get("items", []) if _is_replica(run, name)]
         if not replicas and (yield from _if_visible(self._get(name))) is None:
             return None
-        if with_past:
-            # A replica is recorded before it is deleted, so reading the Runs first misses none.
-            replicas = list(dict.fromkeys([*(yield from self._past_replicas(name)), *replicas]))
+        # A replica is recorded before it is deleted, so reading the Runs first misses none.
+        past = [one for one in (yield from self._past_replicas(name)) if one not in replicas] if with_past else []
         lines: list[LogLine] = []
+        notices = yield from self._read_past_logs(past, cursors, lines)
         for replica in replicas:
-            try:
-                while (page := (yield requests.logs(self._namespace, replica, False, cursors.get(replica, "start"))))["items"]:
-                    lines += filter(None, map(requests.log_line, page["items"]))
-                    cursors[replica] = page["cursor"]
-            except StatusError as error:
-                # The log of one replica can disappear with its Run or its Pod.
-                if error.code not in (404, 409, 410):
-                    raise
-        return sorted(lines, key=lambda line: line.time or "")
+            error = yield from self._read_log(replica, cursors, lines)
+            if error is not None and error.code != 404 and replica not in self._reported_replicas:
+                self._reported_replicas.add(replica)
+                notices.append(LogLine("system", f"the log of replica {replica} is not available: {error}"))
+        return [*sorted(lines, key=lambda line: line.time or ""), *notices]
+
+    def _read_log(self, replica: str, cursors: dict[str, str], lines: list[LogLine]) -> Steps[StatusError | None]:
+        """Appends to `lines`. Returns an error that concerns only this replica, and must not end the logs of the others."""
+        try:
+            while (page := (yield requests.logs(self._namespace, replica, False, cursors.get(replica, "start"))))["items"]:
+                lines += filter(None, map(requests.log_line, page["items"]))
+                cursors[replica] = page["cursor"]
+        except StatusError as error:
+            if error.code < 404 or error.code == 429:
+                raise
+            return error
+        return None
+
+    def _read_past_logs(self, past: list[str], cursors: dict[str, str], lines: list[LogLine]) -> Steps[list[LogLine]]:
+        """Appends to `lines`, and returns one notice for all logs that are not available.
+
+        Records outlast their logs, and old logs are lost first, so it stops after a group in which no log is available.
+        """
+        unread = list(past)
+        errors: list[StatusError] = []
+        while unread:
+            group, unread = unread[:LOG_GROUP_SIZE], unread[LOG_GROUP_SIZE:]
+            before = len(errors)
+            for replica in group:
+                if (error := (yield from self._read_log(replica, cursors, lines))) is not None:
+                    errors.append(error)
+            if len(errors) - before == len(group):
+                break
+        lost = [one for one in errors if one.code != 404]
+        if not lost:
+            return []
+        count = len(lost) + len(unread)
+        which = "log of 1 earlier replica is" if count == 1 else f"logs of {count} earlier replicas are"
+        return [LogLine("system", f"the {which} not available: {lost[0]}")]
 
     def _past_replicas(self, name: str) -> Steps[list[str]]:
-        """Returns the names in the pages of `status.pastReplicas`. The log API verifies the pages."""
-        names: list[str] = []
+        """Returns the names in the pages of `status.pastReplicas`, newest first. The log API verifies the pages."""
+        end_times: dict[str, str] = {}
         seen: set[str] = set()
         while True:
             found = yield from _if_visible(self._get(name))
             pages = [page for page in (found or {}).get("status", {}).get("pastReplicas", []) if page["name"] not in seen]
             if not pages:
-                return names
+                return sorted(end_times, key=lambda replica: end_times[replica], reverse=True)
             # The controller replaces the last page to add a record, so the Function is read again afterwards.
             for page in pages:
                 seen.add(page["name"])
                 if (stored := (yield from _if_visible(self._get_revision(page)))) is not None:
-                    names += [record["name"] for record in json.loads(stored["data"]["replicas"])]
+                    end_times.update({record["name"]: record["endTime"] for record in json.loads(stored["data"]["replicas"])})
 
     def _get(self, name: str) -> Request:
         return Request("GET", self._path("functions", name))
