@@ -25,7 +25,7 @@ test.each<[Partial<RunSpec>, number]>([
   [{ mode: { session: { snapshot: "a" } } }, 4],
   [{ mode: { session: {} }, workspace: { name: "a" } }, 9],
   [{ mode: { session: { workingDir: "app" } } }, 9],
-  [{ source: { repoURL: "https://example.com/a.git" }, mode: { function: { handler: "a.b" } } }, 9],
+  [{ source: { repoURL: "https://example.com/a.git" }, mode: { function: { handler: "a.b" } } }, 2],
   [{ source: { repoURL: "https://example.com/a.git" } }, 1],
   [{ source: { archive: "AA==" } }, 3],
 ])("%j requires version %i", (spec, version) => {

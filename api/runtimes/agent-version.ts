@@ -113,7 +113,8 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
   if (isAnySet(session && spec.workspace, session?.workingDir)) return agentVersions.workspaceSessions;
   if (isAnySet(install?.file, install?.groups, install?.extras, install?.language === "node"))
     return agentVersions.installations;
-  if (isAnySet(handler, task?.chunk) && isMovable(source)) return agentVersions.reportedCommits;
+  // A function does not wait for this version. Its calls would fail while it has no replica and no new Pod is ready.
+  if (isAnySet(task?.chunk) && isMovable(source)) return agentVersions.reportedCommits;
   if (task?.compareInputs) return agentVersions.comparisons;
   if (task?.chunk?.keepFiles) return agentVersions.itemFiles;
   if (task?.chunk?.items?.allowEmpty) return agentVersions.emptyBatches;
