@@ -156,8 +156,8 @@ export class LastSaves {
       this.#sizes.set(name, await this.#sizeOf([directory, reserved]));
     }
     for (const session of this.#movingSessions()) {
-      if (session.service?.busy)
-        this.#sizes.set(saveOf(session), await this.#sizeOf(savedDirectories(session.layout).values()));
+      // An idle session can wait too, for a client that has yet to acknowledge a result.
+      this.#sizes.set(saveOf(session), await this.#sizeOf(savedDirectories(session.layout).values()));
     }
   }
 
