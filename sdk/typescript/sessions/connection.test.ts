@@ -334,3 +334,14 @@ test("an unknown option prints one warning that names the right option", async (
   for (const id of ["a", "b"]) await after(10, sandbox().exec(shell({ durationMs: 1 }), { ...options, id }));
   expect(warn.mock.calls).toEqual([[expect.stringMatching(/"cwd"; use "directory"/)]]);
 });
+
+test("a server error after a long move does not end the connection", async () => {
+  rejection = status(409);
+  dropConnection();
+  await fixture.clock.elapse(180_000);
+  rejection = status(503);
+  await fixture.clock.elapse(10_000);
+  expect([connection.isConnected, connection.disconnected.aborted]).toEqual([false, false]);
+  rejection = undefined;
+  expect([await after(5000, connection.list()), connection.isConnected]).toEqual([[], true]);
+});

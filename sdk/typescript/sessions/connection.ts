@@ -62,6 +62,11 @@ export class SessionConnection {
     return this.#abortController.signal;
   }
 
+  /** Whether the WebSocket is open. It is false while the client reconnects. */
+  get isConnected(): boolean {
+    return this.#socket !== undefined && this.#endError === undefined;
+  }
+
   /** Like {@link connected}, but gives up for good when the signal is aborted first. */
   async whenConnected(signal: AbortSignal | undefined): Promise<void> {
     const abort = () => this.#end(signal?.reason);
@@ -146,6 +151,8 @@ export class SessionConnection {
           ? undefined
           : await this.#permanentError(error, clock.monotonic() - lastConnectedAt);
         if (reason !== undefined) this.#end(reason);
+        // The cluster has responded, and a move can take longer than the time limit.
+        else if (error instanceof StatusError && error.code === 409) lastConnectedAt = clock.monotonic();
       }
       if (!signal.aborted) await sleep(clock, backoff(++failures, initialBackoffMs, maxBackoffMs, random), signal);
     }
