@@ -107,11 +107,11 @@ export class SandboxConnections {
    */
   async #runningSandbox(id: string, signal: AbortSignal): Promise<Sandbox> {
     const known = this.#sandboxes.get(id);
-    const isConnected = this.#idle
+    const hasSocket = this.#idle
       .get(id)
       ?.keys()
-      .some(({ disconnected }) => !disconnected.aborted);
-    if (isConnected && known !== undefined && known.autoResumeSeconds === undefined) return known;
+      .some(({ isConnected }) => isConnected);
+    if (hasSocket && known !== undefined && known.autoResumeSeconds === undefined) return known;
     const sandbox = requireRunning(id, await this.#deps.whenRunning(await this.#deps.find(id), signal));
     if (sandbox.run.status?.assignmentEpoch !== known?.run.status?.assignmentEpoch) this.#closeIdle(id);
     return sandbox;
@@ -123,7 +123,8 @@ export class SandboxConnections {
 
   #takeIdle(id: string): SessionConnection | undefined {
     for (const connection of this.#idle.get(id)?.keys() ?? []) {
-      if (!this.#remove(id, connection).disconnected.aborted) return connection;
+      if (this.#remove(id, connection).isConnected) return connection;
+      connection.close();
     }
     return undefined;
   }

@@ -196,6 +196,9 @@ export class E2bRouter {
     if (user === undefined && !sandbox.publicPorts) throw denied;
     const { namespace = "", uid } = sandbox.run.metadata;
     admit(user?.username ?? `anonymous in ${namespace}`);
+    // A move stops the sandbox's servers, so waiting gains nothing. It would also let anyone cause unlimited lookups.
+    if (isMoving(sandbox.run.status))
+      throw httpError(503, "the sandbox is moving to another Pod; start its server again after the move");
     const current = await this.#whenRunning(sandbox, exchange.signal);
     if (current === undefined || !isRunning(current)) throw notRunning();
     // The server in the sandbox may use the last two headers for its own credentials.
