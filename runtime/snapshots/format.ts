@@ -1,7 +1,7 @@
 /**
  * The stored format of a snapshot: an uncompressed tar archive with the directories `work`, `home` and `artifacts`, and
  * the file `outputs`. Compression would take several times as long as the transfer. An optional comment in a global
- * header lists the original paths of the directories (see `relocate.ts`).
+ * header lists the original paths of the directories (see `relocate.ts`), and then the IDs in `command-ids.ts`.
  */
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
@@ -17,13 +17,15 @@ export const maxHeaderBytes = ({ entries }: TreeLimits): number => 1536 * entrie
 
 /** A workspace has no artifacts and no outputs, and an installation has only one directory. */
 export type SavedLayout = Pick<RunLayout, "workingDirectory" | "userWorkspace"> &
-  Partial<Pick<RunLayout, "home" | "artifacts" | "outputs">>;
+  Partial<Pick<RunLayout, "home" | "artifacts" | "outputs" | "attemptDirectory">>;
 
 /** The files of one session or workspace. */
 export interface SessionFiles {
   readonly files: Files;
   readonly trees: Trees;
   readonly layout: SavedLayout;
+  /** The commands that must not run again after these files are restored. */
+  readonly commandIds?: readonly string[] | undefined;
 }
 
 /**

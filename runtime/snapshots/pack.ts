@@ -5,6 +5,7 @@ import type { FoundEntry } from "#files/trees.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { showBytes } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { withCommandIds } from "./command-ids.ts";
 import {
   LimitCounter,
   limitExceeded,
@@ -24,7 +25,7 @@ const chunkBytes = 1024 * 1024;
 export async function* packSnapshot(session: SessionFiles, limits = snapshotLimits): AsyncGenerator<Uint8Array> {
   const counter = new LimitCounter(limits);
   let chunk = Buffer.allocUnsafe(chunkBytes);
-  let used = new Pax({ comment: originOf(session) }, true).encode().copy(chunk);
+  let used = new Pax({ comment: withCommandIds(originOf(session), session.commandIds) }, true).encode().copy(chunk);
   let headerBytes = used;
   const take = () => {
     const full = chunk.subarray(0, used);

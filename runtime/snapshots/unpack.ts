@@ -7,6 +7,7 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 import { readTar, type Visit } from "#stores/read-tar.ts";
 import { only } from "#stores/streams.ts";
 import { maxRewrittenBytes, type RewritePaths } from "#util/rewrite-paths.ts";
+import { restoreCommandIds } from "./command-ids.ts";
 import {
   LimitCounter,
   maxHeaderBytes,
@@ -40,7 +41,7 @@ export async function unpackSnapshot(
   const directories = savedDirectories(layout);
   let current: { readonly prefix: string; readonly writer: TreeWriter } | undefined;
   let relocate: RewritePaths | undefined;
-  let hasOrigin = false;
+  let comment = "";
   const restore: Visit = async ({ path, type, linkPath, mode, sizeBytes, modifiedAt = 0 }, content) => {
     const isRelocated = sizeBytes <= maxRewrittenBytes && path !== outputsName;
     const relocated = isRelocated ? relocate?.(path, await readAll(content)) : undefined;
@@ -78,13 +79,15 @@ export async function unpackSnapshot(
     await readTar(bytes, restore, {
       maxAllMetaBytes: maxHeaderBytes(limits),
       onComment(origin) {
-        hasOrigin = true;
+        comment = origin;
         relocate = relocator(origin, { files, trees, layout });
       },
     });
   } finally {
     await current?.writer.close();
   }
+  const { attemptDirectory } = layout;
+  if (comment && attemptDirectory) await restoreCommandIds(files, { attemptDirectory }, comment);
   // An earlier release saved these files in /workspace/home, and they may contain that path.
-  if (!hasOrigin && layout.userWorkspace !== undefined) await linkIntoUserWorkspace(files, ["home"]);
+  if (!comment && layout.userWorkspace !== undefined) await linkIntoUserWorkspace(files, ["home"]);
 }

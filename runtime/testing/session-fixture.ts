@@ -38,7 +38,7 @@ export class SessionFixture {
   });
 
   /** Creates a session that runs one command at a time, for up to a minute, and can queue one more. */
-  create(changed = () => {}, isRestored = false): Session {
+  create(changed = () => {}, previousIds?: readonly string[]): Session {
     const { clock, executor, files } = this;
     const base = { runUid: "u", attempt: 1, bootId: executor.bootId, workingDir: "/w", args: [], env: { OF: "run" } };
     const limits = { parallelism: 1, queueSize: 1, timeoutMs: 60_000, terminalTimeoutMs: undefined };
@@ -52,7 +52,7 @@ export class SessionFixture {
       changed,
       mask: String,
       snapshot,
-      isRestored,
+      previousCommands: previousIds && (async () => previousIds),
       ...limits,
     });
   }

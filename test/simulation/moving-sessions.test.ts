@@ -4,6 +4,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { runs } from "#api/resources.ts";
 import { deadlineOf } from "#api/runs/spec.ts";
+import { decodeMessage, encodeMessage, type ServerMessage } from "#api/sessions/api.ts";
 import { namespace } from "./cluster.ts";
 import { createSavingSimulation, minute } from "./saving-cluster.ts";
 
@@ -97,4 +98,44 @@ test("sessions that open during a burst keep few Pods, and paused sessions keep 
   expect(simulation.pods()).toHaveLength(1);
   for (const name of ["lab", "second", "third"]) await simulation.patch({ paused: true }, name);
   await simulation.until(() => simulation.pods().length === 0, 1000);
+});
+
+test.each<[string, Partial<RunSpec>, Partial<RunSpec>]>([
+  ["has pauseOnTimeout", { mode: { session: { pauseOnTimeout: true } } }, {}],
+  ["is asked to pause", {}, { paused: true }],
+])("a moving session that %s keeps its files long after its timeout", async (_, spec, change) => {
+  using simulation = await withSession({ timeout: "10m", ...spec });
+  await simulation.change({ replicas: 0 });
+  await simulation.reaches("Pending");
+  await simulation.patch(change);
+  await simulation.elapse(30 * minute);
+  await simulation.change({ replicas: 1 });
+  await simulation.reaches("Paused", 2);
+  expect(simulation.run()).toMatchObject({ spec: { paused: true }, status: { snapshot: expect.anything() } });
+});
+
+/** Sends a command from a client that disconnects at once, and returns the first responses. */
+async function abandonCommand({ node, run, elapse }: Simulation): Promise<ServerMessage[]> {
+  const received: ServerMessage[] = [];
+  const service = node.service(run().metadata.uid ?? "") ?? expect.unreachable();
+  void service.connect({
+    protocol: "",
+    send: async (bytes) => void received.push(decodeMessage<ServerMessage>(Buffer.from(bytes)).message),
+    async *messages() {
+      yield encodeMessage({ type: "send", id: "abandoned", operation: { command: { shell: "sim lasts 10" } } });
+    },
+    close() {},
+  });
+  await elapse(1000);
+  return received;
+}
+
+test("a large session with an unacknowledged result moves in time, and does not repeat the command", async () => {
+  using simulation = await withSession();
+  simulation.node.bytesOf = () => 1024 ** 3;
+  expect((await abandonCommand(simulation))[0]).toMatchObject({ type: "accepted" });
+  await simulation.deletePods();
+  await simulation.elapse(4 * minute);
+  expect(simulation.run().status).toMatchObject({ phase: "Ready", attempt: 2 });
+  expect(await abandonCommand(simulation)).toMatchObject([{ type: "failed", reason: "Lost" }]);
 });

@@ -10,6 +10,7 @@ import { nodeLayout } from "#local/node/layout.ts";
 import type { Process, Processes, StartRequest } from "#local/node/processes.ts";
 import { createAgent } from "#runtime/agent/agent.ts";
 import { parseFlags } from "#runtime/agent/flags.ts";
+import type { Service } from "#runtime/agent/services/service.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { defaultArtifactLimits } from "#stores/artifact-limits.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
@@ -131,6 +132,11 @@ export class SimNode {
    */
   releaseAgents(): void {
     for (const agent of this.#agents.splice(0)) agent.stop();
+  }
+
+  /** Returns the session or function of a Run, from the newest agent that has it. */
+  service(runUid: string): Service | undefined {
+    return this.#agents.map((agent) => agent.service(runUid)).findLast((service) => service !== undefined);
   }
 
   /** @returns the SIGTERM handler */

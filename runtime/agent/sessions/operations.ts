@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import type { SessionFailure, SessionOperation, SessionResult } from "#api/sessions/api.ts";
 import type { SessionOperationEffect } from "#machines/session-operation/machine.ts";
 import { Interpreters, isCodeOperation } from "#runtime/agent/interpreters/interpreters.ts";
+import { maxCommandIds } from "#runtime/snapshots/command-ids.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import type { Cancel } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -19,8 +20,8 @@ export interface OperationsDeps extends CommandDeps, SnapshotDeps, Pick<FileOper
   readonly timeoutMs: number;
   /** The default timeout of a terminal, if it has one. */
   readonly terminalTimeoutMs: number | undefined;
-  /** Whether the session may have run on another Pod, whose executor knew the commands that it had started. */
-  readonly isRestored?: boolean;
+  /** Set if the session may have run on another Pod. Returns the IDs of the commands that were unacknowledged there. */
+  readonly previousCommands?: (() => Promise<readonly string[]>) | undefined;
   /** Called whenever the session's `busy` or `connected` count changes. */
   readonly changed: () => void;
 }
@@ -40,6 +41,9 @@ const maxUnfinished = 256;
 const terminalSuffix = "+tty";
 const backgroundSuffix = "+bg";
 
+/** The text of any operation other than a command is the name of its kind. */
+const runsProgram = ({ isCommand, text }: Operation): boolean => isCommand || text === "runCode";
+
 /** The operations of one session. This class admits them, and performs the effects of their statecharts. */
 export class Operations {
   readonly commands: Commands;
@@ -50,6 +54,10 @@ export class Operations {
   /** In the order of arrival, which is also the order of the queue. */
   readonly #byId = new Map<string, Operation>();
   readonly #timers = new Map<Operation, Cancel>();
+  /** The commands that an earlier Pod has accepted, and whose results no client has acknowledged. */
+  #previousIds: ReadonlySet<string> = new Set();
+  /** The operations whose results were discarded before a client acknowledged them, from oldest to newest. */
+  #discardedIds: readonly string[] = [];
   #isDraining = false;
 
   /** @param closed aborted when the session closes */
@@ -76,6 +84,11 @@ export class Operations {
     return this.all.filter(({ state }) => state !== "Done");
   }
 
+  /** The IDs of the commands and code whose results may not have reached a client, from oldest to newest. */
+  get unacknowledgedIds(): string[] {
+    return [...this.#previousIds, ...this.#discardedIds, ...this.all.filter(runsProgram).map(({ id }) => id)];
+  }
+
   get isDraining(): boolean {
     return this.#isDraining;
   }
@@ -83,6 +96,10 @@ export class Operations {
   /** Rejects new operations from now on. */
   drain(): void {
     this.#isDraining = true;
+  }
+
+  async loadPreviousCommands(): Promise<void> {
+    this.#previousIds = new Set(await this.#deps.previousCommands?.());
   }
 
   /** Resumes the commands that the executor still has from before a restart of the agent. */
@@ -114,8 +131,11 @@ export class Operations {
       const message = "the outcome of the code is unknown, because the Pod's agent restarted or the result has expired";
       return { reason: "Lost", message };
     }
-    if (this.#deps.isRestored && command !== undefined && after > 0) {
-      return { reason: "Lost", message: "the outcome of the command is unknown, because the session has left its Pod" };
+    const hasStartedElsewhere = this.#deps.previousCommands !== undefined && command !== undefined && after > 0;
+    if (hasStartedElsewhere || this.#previousIds.has(id)) {
+      const message =
+        "the outcome of the command is unknown, because the session has left the Pod that accepted it; check its effects, and use a new ID to run it again";
+      return { reason: "Lost", message };
     }
     const rejection = this.#rejectionOf(request, command !== undefined && !terminal && !background);
     if (rejection !== undefined) return rejection;
@@ -159,7 +179,9 @@ export class Operations {
     });
     this.#byId.set(identity.id, operation);
     const finished = this.all.filter(({ state }) => state === "Done");
-    if (finished.length > maxUnacknowledged) finished[0]?.send({ type: "FORGET" });
+    const oldest = finished.length > maxUnacknowledged ? finished[0] : undefined;
+    if (oldest && runsProgram(oldest)) this.#discardedIds = [...this.#discardedIds, oldest.id].slice(-maxCommandIds);
+    oldest?.send({ type: "FORGET" });
     return operation;
   }
 

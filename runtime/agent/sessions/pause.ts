@@ -28,7 +28,7 @@ export async function saveForPause(
     await (isMove ? session.suspendForMove() : session.suspend());
     // A session on a draining Pod has no second chance.
     const retryMs = isMove || attempt.run.spec.mode?.session?.pauseOnDrain ? storeTimeoutMs : clientRetryMs;
-    return await saveSession(context, attempt, signal, retryMs);
+    return await saveSession(context, attempt, signal, retryMs, session.unacknowledgedCommands);
   } catch (error) {
     signal.throwIfAborted();
     session.unsuspend();

@@ -1,6 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { readCommandIds } from "#runtime/snapshots/command-ids.ts";
 import { parseDuration } from "#util/duration.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
@@ -49,7 +50,7 @@ export function sessionMode(context: AttemptContext, attempt: Attempt, spec: Ses
         home: spec.home,
         // No client can connect until the Run is Ready.
         isNew: attempt.run.status?.phase === "Running",
-        isRestored: attempt.number > 1,
+        previousCommands: attempt.number > 1 ? () => readCommandIds(files, attempt.layout) : undefined,
       }),
     save: async (service, isMove) =>
       service instanceof Session ? saveForPause(context, attempt, service, isMove) : undefined,

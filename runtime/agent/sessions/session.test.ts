@@ -246,8 +246,24 @@ test.each<[string, (moving: Session) => void]>([
 });
 
 test("a command that started on the previous Pod does not run again", async () => {
-  const next = fixture.connect(fixture.create(() => {}, true));
+  const next = fixture.connect(fixture.create(() => {}, []));
   const resent = { type: "send", id: "a", operation: printing, after: 1 } as const;
   expect(await next.sendMessage(resent)).toMatchObject({ reason: "Lost" });
   expect(fixture.started).toEqual([]);
+});
+
+test("after a move, a resent command runs only if the previous Pod did not accept it", async () => {
+  await client.send("accepted", printing);
+  const suspended = session.suspendForMove();
+  await client.send("deferred", printing);
+  await fixture.clock.elapse(10_000);
+  await suspended;
+  const nextPod = new SessionFixture();
+  const moved = nextPod.create(() => {}, session.unacknowledgedCommands);
+  await moved.open();
+  const next = nextPod.connect(moved);
+  expect(await next.send("accepted", printing)).toMatchObject({ reason: "Lost" });
+  await next.send("deferred", printing);
+  expect(nextPod.started).toHaveLength(1);
+  expect(moved.unacknowledgedCommands).toEqual(["accepted", "deferred"]);
 });

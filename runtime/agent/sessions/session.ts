@@ -74,6 +74,14 @@ export class Session implements Service {
     );
   }
 
+  /**
+   * The IDs of the commands that a client may send again. After a pause, a program may start its servers again under
+   * their old IDs, so only a move includes the background commands.
+   */
+  get unacknowledgedCommands(): string[] {
+    return this.#operations.unacknowledgedIds.filter((id) => this.#isMoving || !this.#operations.get(id)?.background);
+  }
+
   get connected(): number {
     return this.#clients.size;
   }
@@ -128,6 +136,7 @@ export class Session implements Service {
   }
 
   async open(): Promise<void> {
+    await this.#operations.loadPreviousCommands();
     if (!this.#deps.isNew) await this.#operations.resume();
   }
 

@@ -29,12 +29,16 @@ export function requireStore(store: ArtifactStore | undefined, { self }: AgentDe
   );
 }
 
-/** @param retryMs how long to retry while the store is down */
+/**
+ * @param retryMs how long to retry while the store is down
+ * @param commandIds the commands that the next Pod must not run again
+ */
 export async function saveSession(
   context: AttemptDeps,
   { run, layout }: { readonly run: Run; readonly layout: RunLayout },
   signal: AbortSignal,
   retryMs = clientRetryMs,
+  commandIds: readonly string[] = [],
 ): Promise<ArtifactRef> {
   if (run.spec.workspace !== undefined)
     throw new ArtifactInvalidError(
@@ -44,7 +48,7 @@ export async function saveSession(
   const { deps } = context;
   const { files, trees, random, clock } = deps;
   const save = (store: ArtifactStore | undefined) =>
-    storeSnapshot({ files, trees, layout }, requireStore(store, deps), random.uuid(), signal);
+    storeSnapshot({ files, trees, layout, commandIds }, requireStore(store, deps), random.uuid(), signal);
   return withStore(context, run, signal, save, clock.now() + retryMs);
 }
 

@@ -28,7 +28,8 @@ export interface CommandOptions {
   /** Aborting this signal cancels the command. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * An idempotency key. If you send a command again with the same ID, it runs only once. Use 1 to 128 characters from
+   * An idempotency key. If you send a command again with the same ID, it runs only once. After a pause or a move to
+   * another Pod, a command whose result you have received can run again. Use 1 to 128 characters from
    * `A-Z a-z 0-9 _ . -`. Default: a new ID.
    */
   readonly id?: string | undefined;
