@@ -83,7 +83,7 @@ class AsyncCommandMethods(AsyncSessionFeature):
         A command string runs in `shell`. The default is bash if the image has it, and `sh` otherwise. `input` is
         the standard input: a string, bytes, a binary file or an iterable of bytes. `directory` is the working
         directory, and `env` adds environment variables. If you send a command again with the same `id`, it runs only
-        once.
+        once. After a pause or a move to another Pod, a command whose result you have received can run again.
 
         After `timeout_seconds`, including the time in the queue, this method raises `OperationFailedError` with the
         output so far in `stdout` and `stderr`. `timeout` and `key` are older names for `timeout_seconds` and `id`.
