@@ -51,7 +51,19 @@ export interface SignalRequest extends ExecutionId {
 
 export interface AccountRequest extends ExecutionId {
   /** Overrides the executor's default limits. The files in `directories` belong to the attempt. */
-  readonly limits?: (LimitAmounts & { readonly directories: readonly string[] }) | undefined;
+  readonly limits?: AttemptLimits | undefined;
+}
+
+interface AttemptLimits extends LimitAmounts {
+  readonly directories: readonly string[];
+  /** Whether only the operation that exceeds a limit is killed, instead of all processes of the attempt. */
+  readonly perOperation?: boolean;
+}
+
+/** The disk limit of an attempt, and how much of it is left. */
+export interface DiskSpace {
+  readonly limitBytes: number;
+  readonly freeBytes: number;
 }
 
 /** Why the executor killed the processes of an attempt. */
@@ -255,6 +267,12 @@ export interface ExecutorClient {
    * them for an attempt that has no execution yet.
    */
   account(request: AccountRequest): Promise<RunUsage | undefined>;
+
+  /**
+   * Returns undefined if the attempt has no disk limit.
+   * @param measure whether to measure the directories first, instead of using their last known size
+   */
+  diskSpace?(id: ExecutionId, measure: boolean): Promise<DiskSpace | undefined>;
 
   /** All executions, running and finished, that were not forgotten. */
   list(): Promise<readonly ExecutionSummary[]>;

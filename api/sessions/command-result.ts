@@ -14,7 +14,7 @@ export const CommandResult = Model(
     message: Type.Optional(
       Type.String({
         description:
-          "Explains why the command could not start (exit codes 126 and 127), or reports that it ran out of memory.",
+          "Explains why the command could not start (exit codes 126 and 127), or reports a limit that was exceeded.",
         "x-python-compare": false,
       }),
     ),

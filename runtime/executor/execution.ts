@@ -71,6 +71,8 @@ const busyPollMs = 10;
 /** A session has at most this many operations in progress, and each of them may be retrying a signal. */
 const rememberedSignals = 256;
 
+type ProcessEnd = { exitCode: number } | { signal: string };
+
 type EndedBy = Extract<ExitCause, "cancelled" | "timed-out" | "executor-stopped">;
 
 export class Execution implements ProcessListener {
@@ -82,6 +84,7 @@ export class Execution implements ProcessListener {
   readonly #memory: MemoryAccount;
   readonly #account: Account;
   readonly #earlierBreach: Breach | undefined;
+  readonly #earlierKernelBreach: Breach | undefined;
   readonly #pacer: ReadPacer | undefined;
   readonly #closed = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<void>();
@@ -105,6 +108,8 @@ export class Execution implements ProcessListener {
     this.#startTime = deps.clock.now();
     this.#account = deps.accounts.open(request);
     this.#earlierBreach = this.#account.breach;
+    this.#earlierKernelBreach = this.#account.operations?.kernelBreach;
+    this.#account.operations?.start(operation ?? "");
     this.#memory = deps.memory.open(this.id, this.#account);
     this.log = new EventLog(deps.retainedBytes, () => this.#continue());
     const { readIntervalMs } = request;
@@ -202,7 +207,7 @@ export class Execution implements ProcessListener {
     if (usage !== undefined) accounts.noteExit(this.#account, pid, usage, clock.now() - this.#startTime);
     this.#pacer?.stop();
     if (this.#pacer !== undefined) this.#applyPauses();
-    void this.#settle(cause, signal === null ? { exitCode: code ?? 0 } : { signal });
+    void this.#settle(cause, signal === null ? { exitCode: code ?? 0 } : { signal }, usage?.writtenBytes ?? 0);
   }
 
   async #start(): Promise<void> {
@@ -251,7 +256,7 @@ export class Execution implements ProcessListener {
   /**
    * Runs after the first process exits. Stops the other processes, reads the remaining output, and records the result.
    */
-  async #settle(cause: ExitCause, end: { exitCode: number } | { signal: string }): Promise<void> {
+  async #settle(cause: ExitCause, end: ProcessEnd, writtenBytes: number): Promise<void> {
     const outOfMemory = cause === "exited" && this.#memory.wasOomKilled(end);
     if (this.id.operation === undefined) await this.#cleanUp();
     const owner = this.#request.backgroundOwner;
@@ -268,15 +273,32 @@ export class Execution implements ProcessListener {
     await this.#closedWithin(residueMs);
     this.#process?.abandonOutput();
     const isTask = this.id.operation === undefined;
-    if (cause === "exited") await this.#deps.accounts.settle(this.#account, isTask);
-    const breach = this.#account.breach === this.#earlierBreach ? undefined : this.#account.breach;
+    const hasFailed = !("exitCode" in end) || end.exitCode !== 0;
+    const own = cause === "exited" ? await this.#settleLimits(writtenBytes, hasFailed, outOfMemory) : undefined;
+    const breach = this.#account.breach === this.#earlierBreach ? own : this.#account.breach;
+    const unreported = cause === "exited" && !breach ? this.#account.operations?.takeUnreported() : undefined;
     this.#end({
       ...{ cause, ...end, leftoverProcesses },
       outOfMemory: outOfMemory || breach?.reason === "MemoryLimitExceeded",
-      message: breach?.message ?? leftoverMessage(leftoverProcesses),
+      message: breach?.message ?? (unreported ? unreportedMessage(unreported) : leftoverMessage(leftoverProcesses)),
       ...(isTask && { usage: this.#account.usage }),
       ...(breach && { breach }),
     });
+  }
+
+  /** Checks the limits once more. For an operation of a session, returns the limit that has ended it. */
+  async #settleLimits(writtenBytes: number, hasFailed: boolean, outOfMemory: boolean): Promise<Breach | undefined> {
+    const { accounts } = this.#deps;
+    const { operations } = this.#account;
+    const { operation } = this.id;
+    if (operations === undefined || operation === undefined) {
+      await accounts.settle(this.#account, operation === undefined);
+      return undefined;
+    }
+    await accounts.settleOperation(this.#account, { operation, writtenBytes });
+    const denied = operations.kernelBreach === this.#earlierKernelBreach ? undefined : operations.kernelBreach;
+    const wasAffected = denied?.reason === "MemoryLimitExceeded" ? outOfMemory : hasFailed;
+    return operations.finish(operation) ?? (wasAffected ? denied : undefined);
   }
 
   /**
@@ -355,6 +377,7 @@ export class Execution implements ProcessListener {
   }
 
   #end(exit: ExecutionExit): void {
+    this.#account.operations?.finish(this.id.operation ?? "");
     this.#account.isSettled = this.id.operation === undefined;
     const time = this.#deps.clock.now();
     this.#memory.close();
@@ -363,6 +386,9 @@ export class Execution implements ProcessListener {
     this.#ended.resolve();
   }
 }
+
+const unreportedMessage = ({ message }: Breach): string =>
+  `the background processes of an earlier command were killed: ${message}`;
 
 function leftoverMessage(count: number): string {
   if (count === 0) return "";

@@ -11,6 +11,7 @@ import {
   type AccountRequest,
   AttemptEndedError,
   BootIdChangedError,
+  type DiskSpace,
   type ExecuteRequest,
   type ExecutionId,
   ExecutionNotFoundError,
@@ -83,6 +84,11 @@ export class Executions {
       this.#openAttempts.set(executionKey(id), id);
     }
     return accounts.get(request)?.usage;
+  }
+
+  /** See `diskSpace` of the port {@link ExecutorClient}. */
+  diskSpace(id: ExecutionId, measure: boolean): Promise<DiskSpace | undefined> {
+    return this.#deps.accounts.diskSpace(id, measure);
   }
 
   /** @throws {ExecutionNotFoundError} */

@@ -55,7 +55,10 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
         await executions.signal(request);
         return {};
       },
-      Account: (request) => ({ usage: executions.account(request) }),
+      Account: async (request) => ({
+        usage: executions.account(request),
+        diskSpace: await executions.diskSpace(request, request.measureDisk),
+      }),
       Health(request) {
         const { bootTime, ...rest } = health(request);
         const absent = {

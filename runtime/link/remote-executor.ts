@@ -5,6 +5,7 @@ import {
   type AccountRequest,
   AttemptEndedError,
   BootIdChangedError,
+  type DiskSpace,
   type ExecuteRequest,
   type ExecutionEvent,
   type ExecutionId,
@@ -72,8 +73,13 @@ export class RemoteExecutor implements ExecutorClient {
   }
 
   async account({ runUid, attempt, limits }: AccountRequest): Promise<RunUsage | undefined> {
-    const request = { runUid, attempt, limits: limitsToWire(limits) };
+    const request = { runUid, attempt, limits: limitsToWire(limits), measureDisk: false };
     return (await this.#channel.call(Account, request, healthDeadlineMs).catch(unavailable)).usage;
+  }
+
+  async diskSpace({ runUid, attempt }: ExecutionId, measureDisk: boolean): Promise<DiskSpace | undefined> {
+    const request = { runUid, attempt, measureDisk };
+    return (await this.#channel.call(Account, request, callDeadlineMs).catch(unavailable)).diskSpace;
   }
 
   async execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }> {

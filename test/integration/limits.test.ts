@@ -93,16 +93,13 @@ test.concurrent("a job's limits include what earlier steps left, and a cleanup s
   expect((await krt("workflow", "usage", "jobs")).out).toMatch(/^memory +second +\S+s +\d\d\.\d MiB +jobs-/m);
 });
 
-test.concurrent("a session fails when its background processes or its uploads exceed a limit", async () => {
-  const busy = await sdk.openSession({ runtime: "bash", name: "busy" });
-  await busy.exec(`${hold("25M")} &`);
-  await busy.exec(`${hold("25M")} &`).catch(() => {});
-  const { status } = await cluster.finished("busy");
-  expect(status?.reason).toBe("MemoryLimitExceeded");
-  expect(status?.usage?.peakMemoryBytes).toBeGreaterThan(25 * mib);
-  const full = await sdk.openSession({ runtime: "bash", name: "full" });
-  await full.writeFile("data", Buffer.alloc(5 * mib)).catch(() => {});
-  expect((await cluster.finished("full")).status?.reason).toBe("DiskLimitExceeded");
+test.concurrent("the next command of a session reports that a limit has killed background processes", async () => {
+  await using session = await sdk.openSession({ runtime: "bash" });
+  await session.exec(`(until [ -e grow ]; do sleep 0.05; done; ${hold("60M")}) >/dev/null 2>&1 &`);
+  await session.writeFile("grow", "");
+  await expect
+    .poll(() => session.exec("true"), { timeout: 60_000 })
+    .toMatchObject({ exitCode: 0, message: expect.stringMatching(/of an earlier command were killed: .* 40\.0 MiB/) });
 });
 
 test.concurrent("a step fails if the job's background processes were killed before it started", async () => {

@@ -55,6 +55,7 @@ export function executeRequest(
     limits: {
       ...limitAmounts(run.spec.resources?.limits),
       directories: run.spec.isolation === "Pod" ? [deps.files.realRoot] : ownPaths,
+      ...(run.spec.mode?.session !== undefined && { perOperation: true }),
     },
     ...shared,
     env: {

@@ -230,10 +230,12 @@ export class Interpreter {
     }
   }
 
-  #describe({ cause, exitCode, signal, outOfMemory, message }: ExecutionExit): string {
+  #describe({ cause, exitCode, signal, outOfMemory, message, breach }: ExecutionExit): string {
     if (cause === "start-failed") return `could not start: ${message}`;
     if (cause !== "exited") return "was stopped by the runtime container";
-    if (outOfMemory) return "ran out of memory (OOMKilled)";
+    const limit = breach === undefined ? "" : `: ${breach.message}`;
+    if (outOfMemory) return `ran out of memory (OOMKilled)${limit}`;
+    if (breach !== undefined) return `exceeded a limit${limit}`;
     const how = signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;
     if (this.#isReady) return how;
     const program = this.#language === "python" ? "python3" : "node";

@@ -2,7 +2,12 @@
 import { constants } from "node:os";
 import type { SessionFailure } from "#api/sessions/api.ts";
 import type { StopCause } from "#machines/session-operation/machine.ts";
-import { AttemptEndedError, type ExecutionExit, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
+import {
+  AttemptEndedError,
+  type Breach,
+  type ExecutionExit,
+  InvalidExecuteRequestError,
+} from "#runtime/executor-client.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { OperationEvent } from "./operation.ts";
 
@@ -18,8 +23,16 @@ export function startFailureOf(error: unknown): { reason: SessionFailure; messag
   return { reason: error instanceof InvalidExecuteRequestError ? "Invalid" : "Lost", message };
 }
 
+/** Explains which limit has ended a command, and what that means for the session. */
+function describeBreach({ reason, message }: Breach): string {
+  if (reason === "DiskPressure") return message;
+  const advice = reason === "DiskLimitExceeded" ? ", so delete some before you write more" : "";
+  return `${message}; the session keeps its files${advice}`;
+}
+
 export function lastEventOf(exit: ExecutionExit, seq: number): OperationEvent {
-  const { cause, exitCode, signal, outOfMemory, message } = exit;
+  const { cause, exitCode, signal, outOfMemory, breach } = exit;
+  const message = breach === undefined ? exit.message : describeBreach(breach);
   switch (cause) {
     case "timed-out":
       return { type: "failed", seq, reason: "TimedOut", message: "the command exceeded its timeout and was stopped" };
@@ -29,6 +42,9 @@ export function lastEventOf(exit: ExecutionExit, seq: number): OperationEvent {
       return { type: "failed", seq, reason: "Lost", message: "the runtime container is stopping" };
     case "exited":
     case "start-failed": {
+      // A fast command can end before its files are measured. It must not look successful.
+      if (breach?.reason === "DiskLimitExceeded" && exitCode === 0)
+        return { type: "failed", seq, reason: "FileFailed", message };
       const number = signal === undefined ? 0 : (constants.signals[signal as keyof typeof constants.signals] ?? 0);
       const explanation = [outOfMemory ? "out of memory (OOMKilled)" : "", message].filter(Boolean).join(": ");
       const result = {

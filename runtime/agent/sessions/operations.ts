@@ -9,6 +9,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { checkOperation } from "./check-message.ts";
 import { dequeuedEvent } from "./command-result.ts";
 import { type CommandDeps, Commands } from "./commands.ts";
+import { DiskQuota } from "./disk-quota.ts";
 import { FileOperations, type FileOperationsDeps } from "./file-operations.ts";
 import { Operation, type OperationIdentity } from "./operation.ts";
 import { isProcessRequest, performProcessRequest } from "./processes.ts";
@@ -64,7 +65,7 @@ export class Operations {
   constructor(deps: OperationsDeps, closed: AbortSignal) {
     this.#deps = deps;
     this.#closed = closed;
-    this.files = new FileOperations(deps, closed);
+    this.files = new FileOperations({ ...deps, files: new DiskQuota(deps).limit(deps.files) }, closed);
     this.commands = new Commands(deps, this.files.paths, closed);
     this.interpreters = new Interpreters(deps, this.files.paths, closed);
     closed.addEventListener("abort", () => {

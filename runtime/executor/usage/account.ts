@@ -2,6 +2,7 @@
 import type { RunUsage } from "#api/kinds/limits.ts";
 import type { LimitAmounts } from "#api/runs/limits.ts";
 import { type Breach, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
+import type { OperationLimits } from "./operation-limits.ts";
 import type { Counters, ProcessSample } from "./sampler.ts";
 
 /** How much a program that has received SIGTERM can write before a full disk pauses it again. */
@@ -28,6 +29,8 @@ export class Account {
   grownBytes = 0;
   /** The latest breach. A chunk of a Batch continues after a breach, so it can have several. */
   breach: Breach | undefined;
+  /** Set for a session. A limit then kills only one operation, and does not set {@link breach}. */
+  operations: OperationLimits | undefined;
   /** Whether the task's result is decided, so that it cannot report a later breach. */
   isSettled = false;
   /** A breach that killed only the background processes of earlier steps. The next step reports it. */

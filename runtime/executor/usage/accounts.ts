@@ -8,6 +8,7 @@ import type { Memory } from "#runtime/executor/memory/port.ts";
 import {
   type AccountRequest,
   type Breach,
+  type DiskSpace,
   type ExecutionId,
   type ExecutorHealth,
   executionKey,
@@ -16,8 +17,9 @@ import type { Cancel } from "#system/ports.ts";
 import { Account } from "./account.ts";
 import { memoryBreach, processBreach } from "./breaches.ts";
 import type { DiskGuard } from "./disk-guard.ts";
+import { type ExitedOperation, OperationLimits } from "./operation-limits.ts";
 import { pauseOnly } from "./pause.ts";
-import { exceedsOwnPeak, memoryOf, type ProcessSampler } from "./sampler.ts";
+import { exceedsOwnPeak, memoryOf, type ProcessSample, type ProcessSampler } from "./sampler.ts";
 
 export interface AccountsDeps extends KillDeps {
   /** Marks the processes of this executor. */
@@ -70,6 +72,7 @@ export class Accounts {
     const limit = (name: keyof LimitAmounts) => requestedLimits?.[name] || (this.#deps.defaults[name] ?? 0);
     const limits = { memory: limit("memory"), disk: limit("disk"), processes: limit("processes") };
     const account = new Account({ runUid, attempt }, limits, requestedLimits?.directories ?? [], backgroundOwner);
+    if (requestedLimits?.perOperation) account.operations = new OperationLimits();
     account.startTime = this.#deps.clock.now();
     this.#accounts.set(keyOf(request), account);
     this.#deps.disk.noteUse(account);
@@ -99,6 +102,24 @@ export class Accounts {
     const breach = memory.takeBreach?.(account.scope) ?? (isTask ? await disk.checkNow(account) : undefined);
     if (breach !== undefined && !(isTask && account.breach)) this.#kill(account.scope, breach);
     await this.#killing.get(account);
+  }
+
+  /** Like {@link settle}, for an operation of a session. */
+  async settleOperation(account: Account, exited: ExitedOperation): Promise<void> {
+    this.#takeKernelBreach(account);
+    await this.#killing.get(account);
+    const breach = await this.#deps.disk.checkNow(account);
+    if (breach !== undefined) this.#killOffenders(account, breach, exited);
+    await this.#killing.get(account);
+  }
+
+  async diskSpace(id: ExecutionId, measure: boolean): Promise<DiskSpace | undefined> {
+    const { disk } = this.#deps;
+    const account = this.get(id);
+    const limitBytes = account?.limits.disk;
+    if (account === undefined || !limitBytes) return undefined;
+    if (measure) await disk.measureNow(account);
+    return { limitBytes, freeBytes: Math.max(0, limitBytes - disk.usedBy(account)) };
   }
 
   /** Returns a breach that happened in the account's scope while no task was running. Each one is returned once. */
@@ -132,14 +153,57 @@ export class Accounts {
       account.peakMemoryBytes = Math.max(account.peakMemoryBytes, memoryOf(account.processes, account.peakMemoryBytes));
     }
     for (const [scope, members] of Map.groupBy(accounts, ({ scope }) => scope)) {
+      const session = members.find(({ operations }) => operations !== undefined);
+      if (session !== undefined) {
+        this.#checkOperations(session);
+        continue;
+      }
       const breach = this.#deps.memory.takeBreach?.(scope) ?? breachOf(members);
       if (breach !== undefined) this.#kill(scope, breach);
     }
-    disk.check(accounts, ({ scope }, breach) => this.#kill(scope, breach));
+    disk.check(accounts, (account, breach) => {
+      // When the Pod's disk is full, only deleting the session's files saves the other Runs.
+      if (account.operations && breach.reason !== "DiskPressure") this.#killOffenders(account, breach);
+      else this.#kill(account.scope, breach);
+    });
     this.#pausedPids = pauseOnly([...disk.paused], this.#pausedPids, this.#deps.processes);
     const { minMs, maxMs, factor } = paceOf(disk, accounts);
     if (!this.#isIdle) this.#schedule(Math.min(maxMs, Math.max(minMs, factor * (clock.monotonic() - start))));
     else if (disk.hasBudgets) this.#schedule(idleMs);
+  }
+
+  #checkOperations(account: Account): void {
+    const { operations, processes, limits } = account;
+    operations?.noteSample(processes, this.#deps.clock.monotonic());
+    const denied = this.#takeKernelBreach(account);
+    // The kernel only denies new processes, so a command that keeps all of them would block every later command.
+    const isBlocked = denied?.reason === "ProcessLimitExceeded" && threadsOf(processes) >= (limits.processes ?? 0);
+    const breach = isBlocked ? denied : breachOf([account]);
+    if (breach !== undefined) this.#killOffenders(account, breach);
+  }
+
+  #takeKernelBreach({ scope, operations }: Account): Breach | undefined {
+    const breach = this.#deps.memory.takeBreach?.(scope);
+    if (breach !== undefined) operations?.noteKernelBreach(breach);
+    return breach;
+  }
+
+  #killOffenders(account: Account, breach: Breach, exited?: ExitedOperation): void {
+    if (this.#killing.has(account)) return;
+    const { executor, disk } = this.#deps;
+    const offenders = account.operations?.blame(breach, account.processes, exited) ?? [];
+    const owns = (marks: Marks) =>
+      marks.executor === executor && keyOf(marks) === keyOf(account.id) && offenders.includes(marks.operation ?? "");
+    const kill = async () => {
+      await killAll({ owns }, { due: 0 }, this.#deps);
+      if (breach.reason === "DiskLimitExceeded") {
+        // The files stay, so only further growth counts. Otherwise the command that deletes them would be killed too.
+        await disk.measureNow(account);
+        account.grownBytes = 0;
+      }
+      this.#killing.delete(account);
+    };
+    this.#killing.set(account, kill());
   }
 
   /** There is no grace period, because the program would continue to use what the other Runs need. */
@@ -175,10 +239,12 @@ function paceOf(disk: DiskGuard, accounts: readonly Account[]) {
   return disk.isFilling || hasLimits ? enforcing : observing;
 }
 
+const threadsOf = (processes: readonly ProcessSample[]) => processes.reduce((sum, { threads }) => sum + threads, 0);
+
 function breachOf(members: readonly Account[]): Breach | undefined {
   const { memory, processes } = members.at(-1)?.limits ?? {};
   const memberProcesses = members.flatMap((account) => account.processes);
-  const threads = memberProcesses.reduce((sum, one) => sum + one.threads, 0);
+  const threads = threadsOf(memberProcesses);
   if (processes && threads > processes) return processBreach(threads, processes);
   // When a process exits or forks during a measurement, shared pages count twice. A second measurement must therefore
   // agree.

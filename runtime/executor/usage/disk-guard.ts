@@ -162,6 +162,18 @@ export class DiskGuard {
     return this.#breachOf(account);
   }
 
+  /** Returns the last known size of an attempt's files. */
+  usedBy(account: Account): number {
+    return sizeOf(this.#metersOf(account));
+  }
+
+  /** Measures an attempt's files. A measurement that is in progress may have missed the latest changes. */
+  async measureNow(account: Account): Promise<void> {
+    const accountMeters = this.#metersOf(account);
+    await Promise.all(accountMeters.map(({ measuring }) => measuring));
+    await Promise.all(accountMeters.map((meter) => this.#measure(meter, [account])));
+  }
+
   #enforce(active: readonly Account[], stop: (account: Account, breach: Breach) => void): void {
     const now = this.#deps.clock.monotonic();
     const earlier = this.#suspects;
@@ -244,7 +256,7 @@ export class DiskGuard {
   #breachOf(account: Account): Breach | undefined {
     const { disk } = account.limits;
     if (!disk || account.grownBytes <= Math.min(toleratedBytes, disk / 2)) return undefined;
-    const used = sizeOf(this.#metersOf(account));
+    const used = this.usedBy(account);
     return used > disk ? diskBreach(used, disk) : undefined;
   }
 

@@ -47,6 +47,7 @@ export interface Limits {
   readonly disk: number;
   readonly processes: number;
   readonly directories: readonly string[];
+  readonly perOperation: boolean;
 }
 
 export interface Usage {
@@ -69,10 +70,17 @@ export interface AccountRequest {
   readonly runUid: string;
   readonly attempt: number;
   readonly limits?: Limits | undefined;
+  readonly measureDisk: boolean;
 }
 
 export interface AccountResponse {
   readonly usage?: Usage | undefined;
+  readonly diskSpace?: DiskSpace | undefined;
+}
+
+export interface DiskSpace {
+  readonly limitBytes: number;
+  readonly freeBytes: number;
 }
 
 export interface Terminal {
@@ -295,6 +303,7 @@ export interface Messages {
   readonly AttemptBreach: AttemptBreach;
   readonly AccountRequest: AccountRequest;
   readonly AccountResponse: AccountResponse;
+  readonly DiskSpace: DiskSpace;
   readonly Terminal: Terminal;
   readonly InputRequest: InputRequest;
   readonly InputResponse: InputResponse;

@@ -29,6 +29,7 @@ export const schema: Schema = {
       {"number":2,"name":"disk","type":"int64"},
       {"number":3,"name":"processes","type":"int64"},
       {"number":4,"name":"directories","type":"string","repeated":true},
+      {"number":5,"name":"perOperation","type":"bool"},
     ],
     Usage: [
       {"number":1,"name":"cpuMilliseconds","type":"int64"},
@@ -47,9 +48,15 @@ export const schema: Schema = {
       {"number":1,"name":"runUid","type":"string"},
       {"number":2,"name":"attempt","type":"int32"},
       {"number":3,"name":"limits","type":"message","of":"Limits"},
+      {"number":4,"name":"measureDisk","type":"bool"},
     ],
     AccountResponse: [
       {"number":1,"name":"usage","type":"message","of":"Usage"},
+      {"number":2,"name":"diskSpace","type":"message","of":"DiskSpace"},
+    ],
+    DiskSpace: [
+      {"number":1,"name":"limitBytes","type":"int64"},
+      {"number":2,"name":"freeBytes","type":"int64"},
     ],
     Terminal: [
       {"number":1,"name":"columns","type":"int32"},

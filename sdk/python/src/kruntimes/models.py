@@ -207,7 +207,7 @@ class CommandResult:
     stderr: str
     """The standard error of the command."""
     message: str | None = field(default=None, compare=False)
-    """Explains why the command could not start (exit codes 126 and 127), or reports that it ran out of memory."""
+    """Explains why the command could not start (exit codes 126 and 127), or reports a limit that was exceeded."""
     signal: str | None = field(default=None, compare=False)
     """The signal that ended the command, such as `SIGKILL`."""
 
