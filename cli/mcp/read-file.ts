@@ -3,6 +3,7 @@ import { posix } from "node:path";
 import type { ContentBlock } from "@modelcontextprotocol/server";
 import type { Session } from "#sdk/sessions/session.ts";
 import { binaryType, sniffBytes } from "./file-types.ts";
+import { readBytes } from "./files.ts";
 
 /** The maximum amount of text that one call returns. */
 export const maxPageBytes = 50_000;
@@ -11,8 +12,7 @@ export const maxImageBytes = 3 * 1024 * 1024;
 
 /** Reads a file for a language model: a page of text, a whole image, or a description of any other file. */
 export async function readForModel(session: Session, path: string, offset: number): Promise<ContentBlock> {
-  const read = async (from: number, length: number) =>
-    Buffer.concat(await Array.fromAsync(session.readStream(path, { offset: from, length })));
+  const read = (from: number, length: number) => readBytes(session, path, from, length);
   const page = await read(offset, maxPageBytes + 1);
   const type = binaryType(offset === 0 ? page : await read(0, sniffBytes));
   if (type === undefined) return { type: "text", text: textPage(page, offset) };
@@ -21,7 +21,7 @@ export async function readForModel(session: Session, path: string, offset: numbe
   if (image !== undefined && image.length <= maxImageBytes) {
     return { type: "image", mimeType, data: image.toString("base64") };
   }
-  const size = await sizeOf(session, path);
+  const size = await sizeOf(session, path).catch(() => undefined); // the session cannot list other directories
   const details = size === undefined ? mimeType : `${mimeType}, ${size} bytes`;
   const text = isImage
     ? `${path} is an image (${details}) larger than the limit of ${maxImageBytes} bytes. Use run_command to scale it down.`

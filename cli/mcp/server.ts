@@ -3,6 +3,7 @@ import { z } from "zod";
 import { describeWaiting } from "#sdk/sessions/opening.ts";
 import type { Session } from "#sdk/sessions/session.ts";
 import type { Clock } from "#system/ports.ts";
+import { listDirectory, writeText } from "./files.ts";
 import { addPortTools } from "./port-tools.ts";
 import { addProcessTools } from "./processes.ts";
 import { reportProgress } from "./progress.ts";
@@ -15,6 +16,8 @@ export interface McpServerDeps {
   readonly version: string;
   readonly clock: Clock;
 }
+
+const maxEntries = 1000;
 
 const textResult = (text: string, isError = false) => ({ content: [{ type: "text" as const, text }], isError });
 
@@ -47,7 +50,7 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     }
   }
 
-  const path = z.string().describe("path relative to the sandbox directory");
+  const path = z.string().describe("absolute path, or path relative to the sandbox directory");
   server.registerTool(
     "run_command",
     {
@@ -79,7 +82,7 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
       }),
     },
     async ({ path: file, content, append = false }, context) => {
-      await use(context, "writing the file", (session) => session.writeFile(file, content, { append }));
+      await use(context, "writing the file", (session) => writeText(session, file, content, append));
       return textResult(`wrote ${file}`);
     },
   );
@@ -110,14 +113,13 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
       annotations: { readOnlyHint: true },
     },
     async ({ path: directory = "." }, context) => {
-      const lines = await use(context, "listing the files", async (session) => {
-        const entries: string[] = [];
-        for await (const { name, kind, sizeBytes } of session.listFiles(directory)) {
-          entries.push(kind === "Directory" ? `${name}/` : `${name} (${sizeBytes} bytes)`);
-          if (entries.length === 1000) return [...entries, "... and more"];
-        }
-        return entries;
-      });
+      const entries = await use(context, "listing the files", (session) =>
+        listDirectory(session, directory, maxEntries),
+      );
+      const lines = entries.map(({ name, kind, sizeBytes }) =>
+        kind === "Directory" ? `${name}/` : `${name} (${sizeBytes} bytes)`,
+      );
+      if (lines.length === maxEntries) lines.push("... and more");
       return textResult(lines.length === 0 ? "no files" : lines.join("\n"));
     },
   );

@@ -16,6 +16,7 @@ import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import { sessionClient } from "#sdk/sessions/client.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { folderOf } from "../support/folders.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { programOf } from "./support/entry.ts";
 
@@ -162,6 +163,33 @@ test("excessive output loses no files, and a truncated file reports where to con
     (await textOf(client.callTool({ name: "read_file", arguments: { path: "long", offset } }))).text.slice(-50);
   expect(await read(1)).toContain("offset 50001");
   expect(await read(100_000)).toMatch(/20000\n$/);
+  await server.close();
+  await allClosed();
+});
+
+test("the file tools reach a path outside the sandbox's directory, as its commands do", async () => {
+  const { server, connect } = await overHttp();
+  const client = await connect("secret");
+  const call = (name: string, path: string, more = {}) =>
+    textOf(client.callTool({ name, arguments: { path, ...more } }));
+  const outside = await folderOf({});
+  await run(client, `cd ${outside}; seq 20000 > long; mkfifo pipe; ln -s ${outside}/long ~/link`);
+  expect((await call("read_file", `${outside}/long`)).text).toMatch(/^1\n2\n.*continues at offset 50000$/s);
+  expect((await call("read_file", "~/link", { offset: 108_888 })).text).toBe("20000\n");
+
+  const odd = `${outside}/new/-$(a) 'b'`;
+  await call("write_file", odd, { content: "one " });
+  await call("write_file", odd, { content: "two", append: true });
+  expect((await call("read_file", odd)).text).toBe("one two");
+  expect((await call("list_files", outside)).text).toBe("long (108894 bytes)\nnew/\npipe (0 bytes)");
+  expect(await call("read_file", `${outside}/pipe`)).toEqual({
+    isError: true,
+    text: `${outside}/pipe is not a regular file`,
+  });
+  expect(await call("read_file", `${outside}/no`)).toEqual({
+    isError: true,
+    text: `${outside}/no: no such file or directory`,
+  });
   await server.close();
   await allClosed();
 });
