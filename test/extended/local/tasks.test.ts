@@ -72,9 +72,15 @@ async function serveEmptyRepository(): Promise<string> {
   return `git://127.0.0.1:${(server.address() as AddressInfo).port}/hello.git`;
 }
 
-test.each(["agent-sandbox", "deploy-function"])("task page %s", async (name) => {
+test("task page agent-sandbox, twice on the same cluster", async () => {
   await using shell = await openShell();
-  await shell.follow(await readTaskPage(name));
+  const steps = await readTaskPage("agent-sandbox");
+  await shell.follow([...steps, ...steps]);
+});
+
+test("task page deploy-function", async () => {
+  await using shell = await openShell();
+  await shell.follow(await readTaskPage("deploy-function"));
 });
 
 test("task page deploy-web-app", async () => {
