@@ -6,6 +6,7 @@ import { openedSession } from "#sdk/sessions/client.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
 import type { Session } from "#sdk/sessions/session.ts";
 import { aborted } from "../aborted.ts";
+import { warnAboutPrivateFiles } from "../advice/private-files.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -167,6 +168,9 @@ export const addSession: AddCommand = (parent, env, end) => {
     .action(async (from: string, to: string, flags: ClusterFlags) => {
       const endpoints = parseCopy(from, to);
       await inSession(endpoints.name, flags, async (session) => {
+        // The copy reports a path that cannot be read.
+        const kind = endpoints.upload ? await env.copies.kind(endpoints.source).catch(() => undefined) : undefined;
+        if (kind === "Directory") await warnAboutPrivateFiles(env, endpoints.source);
         // Disconnecting fails the transfer, which then removes its partial file.
         void aborted(env.interrupted).then(() => session.disconnect());
         await copy(env.copies, session, endpoints, (line) => env.err.write(line)).catch((error: unknown) => {

@@ -169,6 +169,7 @@ export const adapters: readonly string[] = [
   "sdk/typescript/source/git-files.ts",
   "sdk/typescript/source/ignored-files.ts",
   "sdk/typescript/source/list-folder.ts",
+  "sdk/typescript/source/private-files.ts",
   "sdk/typescript/source/pack-folder.ts",
   "runtime/agent/services/store-route.ts",
   "sdk/typescript/cluster/connection.ts",

@@ -24,11 +24,13 @@ export interface LeftOut {
   readonly reason: string;
 }
 
+export const secretName = /^\.(envrc|(env|secrets)(\..*)?)$/;
+
 const neverIncluded: readonly (readonly [RegExp, string])[] = [
   [/^\.git$/, "Git data"],
   [/^node_modules$/, "installed packages"],
   [/^(__pycache__|\.(mypy|pytest|ruff)_cache|\.tox|\.nox|\.ipynb_checkpoints)$/, "Python cache"],
-  [/^\.(envrc|(env|secrets)(\..*)?)$/, "may contain secrets"],
+  [secretName, "may contain secrets"],
   [new RegExp(`^\\${reservedDirectory}$`), "kruntimes data"],
 ];
 
