@@ -571,3 +571,35 @@ test("a silent stream fails while its reader waits, and later calls use new conn
   await maps.list({ namespace: "ns" });
   expect(server.connections).toBe(connections + 1);
 });
+
+/** A server that sends `start` in response to every request, and then nothing. */
+async function stallingServer(start: string): Promise<string> {
+  const server = createServer((socket) => socket.on("error", () => {}).on("data", () => socket.write(start)));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  cleanups.push(() => server.close());
+  return `http://127.0.0.1:${(server.address() as import("node:net").AddressInfo).port}`;
+}
+const responseHead = "HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\n";
+
+test("an exchange fails if its response does not begin", async () => {
+  const clock = new VirtualClock();
+  const transport = connect(await stallingServer(""), { clock });
+  const failure = transport.exchange?.({ method: "POST", path, silenceMs: 1000 }).catch((error: Error) => error.cause);
+  await eventually("the caller waits", () => clock.pending > 0);
+  await clock.advance(1000);
+  expect(await failure).toBeInstanceOf(SilentStreamError);
+});
+
+test("a silent body fails an exchange, and closing the transport ends the calls on the replaced connections", async () => {
+  const clock = new VirtualClock();
+  const transport = connect(await stallingServer(responseHead), { clock });
+  const read = async (silenceMs?: number) => {
+    const response = await transport.exchange?.({ method: "POST", path, silenceMs });
+    return { failure: Array.fromAsync(response?.body ?? []).catch((error: unknown) => error) };
+  };
+  const [limited, unlimited] = await Promise.all([read(1000), read()]);
+  await clock.advance(1000);
+  expect(await limited.failure).toBeInstanceOf(SilentStreamError);
+  await transport.close();
+  expect(await unlimited.failure).toBeInstanceOf(Error);
+});

@@ -4,7 +4,7 @@ import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
 import { throughProxy } from "#kube/proxy.ts";
-import { withSilenceLimit } from "#kube/silence.ts";
+import { unlessSilent, withSilenceLimit } from "#kube/silence.ts";
 import { type StreamedResponse, streamedResponse } from "#kube/streamed-response.ts";
 import type { TlsMaterial } from "#kube/transport.ts";
 import {
@@ -90,6 +90,8 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
   const closing = new AbortController();
   let pools: Pools | undefined;
+  /** The replaced pools that still have calls in progress. */
+  const retired = new Set<Pool>();
   let lastTls: TlsMaterial | undefined;
   let current: { readonly value: Credentials; readonly readAt: number; readonly renewed: boolean } | undefined;
   let reading: Promise<Credentials> | undefined;
@@ -147,7 +149,10 @@ export function httpTransport(options: HttpTransportOptions): Transport {
   /** Makes later calls open new connections. Calls in progress finish first. */
   function retirePools(): void {
     if (pools === undefined) return;
-    for (const pool of [pools.calls, pools.streams, pools.leases]) pool.close().catch(() => {});
+    for (const pool of [pools.calls, pools.streams, pools.leases]) {
+      retired.add(pool);
+      pool.close(() => retired.delete(pool));
+    }
     pools = undefined;
   }
 
@@ -260,17 +265,29 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
     streamBytes: (request) => open(request, (body) => body[Symbol.asyncIterator]()),
 
-    async exchange({ method, path, headers, body, signal, renew = false }) {
+    async exchange({ method, path, headers, body, signal, silenceMs: ms, renew = false }) {
       const { headers: identity, tls = noTls } = await credentials(renew);
-      const mergedHeaders = { "user-agent": userAgent, ...headers, ...identity };
+      const silent = new AbortController();
+      const onSilence = () => {
+        silent.abort();
+        retirePools();
+      };
+      const limit = ms === undefined ? undefined : { clock, ms, what: `${method} ${path}`, onSilence };
       try {
-        return await poolsFor(tls).streams.request({
+        const responding = poolsFor(tls).streams.request({
           method,
           path: basePath + path,
-          headers: mergedHeaders,
+          headers: { "user-agent": userAgent, ...headers, ...identity },
           body: body ?? null,
-          signal: signal ?? null,
+          signal: signal ? AbortSignal.any([signal, silent.signal]) : silent.signal,
         });
+        if (limit === undefined) return await responding;
+        const response = await unlessSilent(responding, limit);
+        const text = () => unlessSilent(response.body.text(), limit);
+        return {
+          ...response,
+          body: { [Symbol.asyncIterator]: () => withSilenceLimit<Uint8Array>(response.body, limit), text },
+        };
       } catch (cause) {
         signal?.throwIfAborted();
         throw new TransportError(`${method} ${path}: the API server did not respond`, { cause });
@@ -309,8 +326,8 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
     async close() {
       closing.abort();
-      if (pools === undefined) return;
-      await Promise.all([pools.calls, pools.streams, pools.leases].map((pool) => pool.destroy()));
+      const active = pools === undefined ? [] : [pools.calls, pools.streams, pools.leases];
+      await Promise.all([...active, ...retired].map((pool) => pool.destroy()));
     },
   };
 }

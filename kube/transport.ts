@@ -57,12 +57,12 @@ export interface Transport {
   streamBytes?(request: ApiRequest): Promise<AsyncIterable<Buffer>>;
   /** Opens a WebSocket through the API server (port-forward, sessions). Not available in process. */
   openSocket?(request: SocketRequest): Promise<MessageSocket>;
-  /** Sends bytes once, without a time limit, and returns the response whatever its status. Not available in process. */
+  /** Sends bytes once, and returns the response whatever its status. Not available in process. */
   exchange?(request: RawRequest): Promise<RawResponse>;
   close(): Promise<void>;
 }
 
-export interface RawRequest extends Pick<ApiRequest, "method" | "path"> {
+export interface RawRequest extends Pick<ApiRequest, "method" | "path" | "silenceMs"> {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
   readonly signal?: AbortSignal | undefined;
@@ -93,7 +93,7 @@ export interface MessageSocket {
    * connection breaks.
    */
   messages(): AsyncIterable<Buffer>;
-  /** Resolves when the peer responds to a ping. It stays pending if the connection is dead or closed. */
+  /** Sends a ping, and resolves when a pong or a ping arrives. It stays pending if the connection is dead or closed. */
   ping?(): Promise<void>;
   /** @param code an RFC 6455 close code. Defaults to a normal closure. */
   close(code?: number, reason?: string): void;

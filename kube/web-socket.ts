@@ -90,6 +90,7 @@ class OpenSocket implements MessageSocket {
   readonly #waiting: Buffer[] = [];
   #end: { readonly error: Error | undefined } | undefined;
   #wake: (() => void) | undefined;
+  #heard: PromiseWithResolvers<void> | undefined;
 
   constructor(socket: WebSocket, what: string) {
     this.#socket = socket;
@@ -99,6 +100,11 @@ class OpenSocket implements MessageSocket {
       if (this.#waiting.length >= maxWaiting) socket.pause();
       this.#wake?.();
     });
+    const onHeard = () => {
+      this.#heard?.resolve();
+      this.#heard = undefined;
+    };
+    socket.on("ping", onHeard).on("pong", onHeard);
     socket.on("error", (error) => this.#ended(error));
     socket.on("close", (code, reason) => {
       const good = code === 1000 || code === 1001 || code === 1005;
@@ -141,7 +147,9 @@ class OpenSocket implements MessageSocket {
   }
 
   ping(): Promise<void> {
-    return new Promise((resolve) => this.#socket.once("pong", () => resolve()).ping());
+    this.#socket.ping();
+    this.#heard ??= Promise.withResolvers();
+    return this.#heard.promise;
   }
 
   close(code?: number, reason?: string): void {

@@ -52,3 +52,6 @@ export const locationHeader = "kruntimes-location";
 
 /** The reason of the 503 response to a call that waited for a replica in vain. The call did not start. */
 export const noReplicaReady = "NoReplicaReady";
+
+/** The longest `callTimeout`, in milliseconds. Longer work belongs in a task, which survives a lost connection. */
+export const maxCallMs = 3_600_000;

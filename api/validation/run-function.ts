@@ -1,10 +1,9 @@
+import { maxCallMs } from "../functions/api.ts";
 import type { Run } from "../kinds/run.ts";
 import { wholeNumber } from "../kubernetes/quantity.ts";
 import { checkDuration } from "./duration.ts";
 import { invalid, type Rule } from "./rule.ts";
 
-/** Longer work belongs in a task, which survives a lost connection. */
-const maxCallMs = 3_600_000;
 const maxInstallMs = 3_600_000;
 
 /** Matches a module and a function, optionally preceded by directories. It must not look like a command-line option. */

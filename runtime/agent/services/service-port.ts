@@ -144,7 +144,8 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     sockets.handleUpgrade(request, connection, head, (client) => {
       const isTunnel = client.protocol === portProtocol;
       let isAlive = true;
-      client.on("pong", () => {
+      // Any bytes count, because a pong can wait behind a slow upload.
+      connection.on("data", () => {
         isAlive = true;
       });
       const timer = setInterval(() => {

@@ -39,7 +39,7 @@ export function throughApiServer(transport: Transport, clock: Clock): CallRoute 
       const path = aggregatedCallPath(target.namespace, target.name, routeOf(target));
       async function attempt(renew: boolean) {
         if (transport.exchange === undefined) throw new CallsNotServedError("this connection cannot carry calls");
-        const response = await transport.exchange({ ...request, path, renew });
+        const response = await transport.exchange({ ...request, path, renew, silenceMs: request.idleTimeoutMs });
         return toGatewayResponse(`${request.method} ${path}`, response, clock.now()).catch((cause: unknown) => {
           const isMissing =
             response.headers[failureHeader] === undefined && unservedCodes.includes(response.statusCode);

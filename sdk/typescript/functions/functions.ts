@@ -1,10 +1,16 @@
 /** Function calls, which the CLI, the SDK and the console share. */
 
-import { locationHeader } from "#api/functions/api.ts";
+import { locationHeader, maxCallMs } from "#api/functions/api.ts";
 import { framingHeader, framingVersion } from "#api/functions/stream.ts";
 import { callIdHeader, callPath } from "#api/gateway/api.ts";
 import type { GatewayRequest, GatewayResponse } from "#sdk/gateway/gateway.ts";
 import { responseBody } from "./response-body.ts";
+
+/**
+ * Nothing arrives while a call waits for a replica and then runs. The client does not know the function's timeout, so it
+ * assumes the longest one for both.
+ */
+const callSilenceMs = 2 * maxCallMs + 60_000;
 
 export interface CallTarget {
   readonly namespace: string;
@@ -71,6 +77,7 @@ export async function callFunction(
       ...(accept !== undefined && { accept }),
     },
     body: input,
+    idleTimeoutMs: callSilenceMs,
     signal,
   };
   const response = await route.send(request, target);

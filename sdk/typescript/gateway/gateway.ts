@@ -21,9 +21,7 @@ export interface GatewayRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
   readonly signal?: AbortSignal | undefined;
-  /**
-   * Fails the request when nothing arrives for this long. By default there is no limit, because a function has its own.
-   */
+  /** Fails the request when nothing arrives for this long. Default: no limit. */
   readonly idleTimeoutMs?: number;
 }
 

@@ -12,6 +12,7 @@ import { type MessageSocket, SocketClosedError, StatusError, TransportError } fr
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
 import { OperationFailedError, SessionEndedError } from "./errors.ts";
+import { startHeartbeat } from "./heartbeat.ts";
 import { RemoteOperation } from "./remote-operation.ts";
 
 /** The initial and maximum delay between connection attempts, in milliseconds. The delay doubles each time. */
@@ -19,8 +20,6 @@ const initialBackoffMs = 20;
 const maxBackoffMs = 2000;
 /** The client gives up if the cluster is unreachable for this long. */
 const reconnectTimeoutMs = 120_000;
-/** The time between pings, and the time that the server has to respond, in milliseconds. */
-const pingMs = 20_000;
 
 export interface ConnectionDeps {
   readonly clock: Clock;
@@ -204,22 +203,6 @@ export class SessionConnection {
     for (const { reject } of [this.#connected, ...this.#lists.splice(0)]) reject(reason);
     for (const operation of this.#operations.values()) operation.fail(reason);
   }
-}
-
-/** Calls `onDead` if neither a pong nor a message follows a ping. A load balancer can keep a dead connection open. */
-function startHeartbeat(socket: MessageSocket, clock: Clock, onDead: () => void) {
-  let hasResponded = true;
-  const noteResponse = () => {
-    hasResponded = true;
-  };
-  const beat = () => {
-    if (!hasResponded) return onDead();
-    hasResponded = false;
-    void socket.ping?.().then(noteResponse);
-    cancel = clock.after(pingMs, beat);
-  };
-  let cancel = socket.ping && clock.after(pingMs, beat);
-  return { noteResponse, [Symbol.dispose]: () => cancel?.() };
 }
 
 /** The server responds to a malformed ID by closing the connection, which would fail every other operation too. */

@@ -1,7 +1,10 @@
 import type { PortUrl } from "#api/gateway/ports.ts";
 import { maxPort, portProtocol } from "#api/sessions/port-protocol.ts";
+import type { PortRequest } from "#api/sessions/ports.ts";
 import { connectPort } from "#kube/port-stream.ts";
 import type { MessageSocket } from "#kube/transport.ts";
+import type { Clock } from "#system/ports.ts";
+import { withReaderHeartbeat } from "./heartbeat.ts";
 import { listenAndForward, type PortForward } from "./port-forward.ts";
 
 /** Options for {@link SessionPorts.portUrl}. */
@@ -44,9 +47,21 @@ export interface PortRoute {
   get(suffix: string): Promise<PortUrl>;
   /** Aborted when the session has ended, or the client has disconnected from it. */
   readonly disconnected: AbortSignal;
+  readonly clock: Clock;
 }
 
-export function portMethods({ open, get, disconnected }: PortRoute): SessionPorts {
+export function portMethods({ open, get, disconnected, clock }: PortRoute): SessionPorts {
+  /** @param onError called if the connection goes silent after it was established */
+  async function connectTo(request: PortRequest, signal: AbortSignal, onError?: (error: Error) => void) {
+    const dead = new AbortController();
+    const socket = await open(portProtocol, AbortSignal.any([signal, dead.signal]));
+    const watched = withReaderHeartbeat(socket, clock, (error) => dead.abort(error));
+    const stream = await connectPort(watched, request).catch((error: unknown) => {
+      throw dead.signal.reason ?? error;
+    });
+    dead.signal.addEventListener("abort", () => onError?.(dead.signal.reason));
+    return stream;
+  }
   return {
     async portUrl(port, { expiresInSeconds } = {}) {
       checkPort("port", port, 1);
@@ -57,8 +72,8 @@ export function portMethods({ open, get, disconnected }: PortRoute): SessionPort
       checkPort("port", port, 1);
       checkPort("localPort", localPort, 0);
       disconnected.throwIfAborted();
-      (await connectPort(await open(portProtocol, disconnected), { port, dryRun: true })).destroy();
-      const connect = async (signal: AbortSignal) => connectPort(await open(portProtocol, signal), { port });
+      (await connectTo({ port, dryRun: true }, disconnected)).destroy();
+      const connect = (signal: AbortSignal) => connectTo({ port }, signal, onError);
       return listenAndForward({ localPort, connect, onError, disconnected });
     },
   };

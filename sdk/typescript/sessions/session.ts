@@ -79,6 +79,7 @@ async function connect(name: string, route: SessionRoute, signal: AbortSignal | 
       open: (protocol, signal) => route.openSocket(name, protocol, signal),
       get: (suffix) => route.get(name, suffix),
       disconnected: connection.disconnected,
+      clock,
     }),
   });
 }

@@ -13,6 +13,7 @@ from websockets.exceptions import ConnectionClosed
 from . import requests
 from .aio_api import AsyncApi, AsyncFeature
 from .aio_concurrency import AsyncWorker, sleep
+from .aio_heartbeat import AsyncAgentSocket, SilentConnectionError
 from .aio_runs import get_run
 from .content import AsyncContent, async_chunks_of
 from .errors import OperationFailedError, SessionEndedError, StatusError, TransportError
@@ -148,12 +149,12 @@ class AsyncSessionConnection:
             if not isinstance(error, Exception):
                 raise
 
-    async def _open_socket(self) -> Connection:
+    async def _open_socket(self) -> AsyncAgentSocket:
         request = requests.session_socket(self._api.namespace, self._name)
         until, pause = monotonic() + RECONNECT_SECONDS, 0.02
         while self._closed is None:
             try:
-                return await self._api.socket(request, "v1.sessions.kruntimes.io")
+                return await self._api.agent_socket(request, "v1.sessions.kruntimes.io")
             except (StatusError, TransportError) as error:
                 if isinstance(error, StatusError) and await self._is_moving(error):
                     until = monotonic() + RECONNECT_SECONDS
@@ -175,7 +176,7 @@ class AsyncSessionConnection:
             raise error
         return False
 
-    async def _serve(self, socket: Connection) -> None:
+    async def _serve(self, socket: AsyncAgentSocket) -> None:
         try:
             with self.monitor:
                 if self._closed is not None:
@@ -187,9 +188,11 @@ class AsyncSessionConnection:
                     self._send(encode({"type": "list"}))
             AsyncWorker(self._write, socket)
             while True:
-                message, data = decode(await socket.recv())
+                message, data = decode(await socket.next_message())
                 with self.monitor:
                     self._on_message(message, data)
+        except SilentConnectionError:
+            pass  # the caller reconnects
         except ConnectionClosed as closed:
             if closed.rcvd is not None and closed.rcvd.code in FINAL_CLOSE_CODES:
                 raise SessionEndedError(closed.rcvd.reason) from None

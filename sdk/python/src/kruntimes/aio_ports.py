@@ -13,6 +13,7 @@ from websockets.exceptions import ConnectionClosed
 from . import requests
 from .aio_concurrency import AsyncEvent, AsyncWorker, opens, uninterrupted
 from .aio_connection import AsyncSessionFeature
+from .aio_heartbeat import AsyncAgentSocket, SilentConnectionError
 from .errors import KruntimesError, SessionEndedError, StatusError, TransportError
 from .listeners import HOST, AsyncListener, AsyncTcpConnection
 from .models import PortUrl
@@ -25,7 +26,7 @@ class AsyncPortForward:
     """A port on this machine whose connections lead to a port in a session. Create it with `forward_port()`."""
 
     def __init__(
-        self, local_port: int, connect: Callable[[], Awaitable[Connection]], on_error: Callable[[Exception], object] | None
+        self, local_port: int, connect: Callable[[], Awaitable[AsyncAgentSocket]], on_error: Callable[[Exception], object] | None
     ) -> None:
         self._connect = connect
         self._on_error = on_error
@@ -75,12 +76,14 @@ class AsyncPortForward:
         self._sockets.add(socket)
         sender = AsyncWorker(_send_all, local, socket)
         try:
-            while not self._closed.is_set() and (data := await socket.recv(decode=False)):
+            while not self._closed.is_set() and (data := await socket.next_message()):
                 await local.write(data)
             local.end()
             await sender.join()
-        except (ConnectionClosed, OSError):
+        except (ConnectionClosed, OSError, SilentConnectionError) as error:
             local.abort()
+            if isinstance(error, SilentConnectionError) and self._on_error is not None:
+                self._on_error(error)
         finally:
             sender.cancel()
             self._sockets.discard(socket)
@@ -132,13 +135,12 @@ class AsyncPortMethods(AsyncSessionFeature):
         self._connection.on_disconnect(partial(forward._stop, ended))
         return forward
 
-    async def _connect_port(self, port: int, dry_run: bool = False) -> Connection:
-        # A slow reader delays pongs without limit, so this socket sends no pings.
+    async def _connect_port(self, port: int, dry_run: bool = False) -> AsyncAgentSocket:
         request = requests.session_socket(self.namespace, self.name)
-        socket = await self._api.socket(request, PROTOCOL, ping_interval=None, max_queue=16)
+        socket = await self._api.agent_socket(request, PROTOCOL, max_queue=16)
         try:
             await socket.send(json.dumps({"port": port, "dryRun": dry_run}))
-            response = json.loads(await socket.recv())
+            response = json.loads(await socket.next_message())
             if response["type"] == "failed":
                 raise StatusError(response["code"], response["reason"], response["message"])
             return socket

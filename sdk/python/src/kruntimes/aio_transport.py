@@ -6,12 +6,13 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from time import monotonic
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 import httpx
 from websockets.asyncio.client import ClientConnection
 
 from .aio_concurrency import AsyncSemaphore, sleep
+from .aio_heartbeat import AsyncAgentSocket
 from .aio_link import AsyncLink
 from .errors import NOT_SERVED, KruntimesError, StatusError, TransportError, is_unserved
 from .requests import Request
@@ -20,8 +21,8 @@ from .servers import Endpoints, Server
 
 T = TypeVar("T")
 
-TIMEOUT = httpx.Timeout(10, read=None)
-"""There is no read timeout, because each task and function has its own timeout."""
+TIMEOUT = httpx.Timeout(10, read=2 * 3600 + 60)
+"""For function calls. Nothing arrives while a call waits for a replica and then runs, and each of the two can take an hour."""
 IDLE_TIMEOUT = httpx.Timeout(10, read=45, pool=None)
 """For requests that can be retried: a connection that is silent for this long counts as broken."""
 MAX_MESSAGE = 4 * 1024 * 1024
@@ -97,6 +98,11 @@ class AsyncTransport:
         """
         options = {"max_size": MAX_MESSAGE, "max_queue": None, **options}
         return await self._route(request, lambda link, routed: link.socket(routed, subprotocol, options))
+
+    async def agent_socket(self, request: Request, subprotocol: str, **options: Any) -> AsyncAgentSocket:
+        """Like `socket`, for a connection to a session or to one of its ports."""
+        opened = await self.socket(request, subprotocol, create_connection=AsyncAgentSocket, ping_interval=None, **options)
+        return cast(AsyncAgentSocket, opened)
 
     async def close(self) -> None:
         for link in self._links.values():

@@ -14,6 +14,7 @@ from websockets.exceptions import ConnectionClosed
 from . import requests
 from .sync_api import Api, Feature
 from .sync_concurrency import Worker, sleep
+from .sync_heartbeat import AgentSocket, SilentConnectionError
 from .sync_runs import get_run
 from .content import Content, chunks_of
 from .errors import OperationFailedError, SessionEndedError, StatusError, TransportError
@@ -149,12 +150,12 @@ class SessionConnection:
             if not isinstance(error, Exception):
                 raise
 
-    def _open_socket(self) -> Connection:
+    def _open_socket(self) -> AgentSocket:
         request = requests.session_socket(self._api.namespace, self._name)
         until, pause = monotonic() + RECONNECT_SECONDS, 0.02
         while self._closed is None:
             try:
-                return self._api.socket(request, "v1.sessions.kruntimes.io")
+                return self._api.agent_socket(request, "v1.sessions.kruntimes.io")
             except (StatusError, TransportError) as error:
                 if isinstance(error, StatusError) and self._is_moving(error):
                     until = monotonic() + RECONNECT_SECONDS
@@ -176,7 +177,7 @@ class SessionConnection:
             raise error
         return False
 
-    def _serve(self, socket: Connection) -> None:
+    def _serve(self, socket: AgentSocket) -> None:
         try:
             with self.monitor:
                 if self._closed is not None:
@@ -188,9 +189,11 @@ class SessionConnection:
                     self._send(encode({"type": "list"}))
             Worker(self._write, socket)
             while True:
-                message, data = decode(socket.recv())
+                message, data = decode(socket.next_message())
                 with self.monitor:
                     self._on_message(message, data)
+        except SilentConnectionError:
+            pass  # the caller reconnects
         except ConnectionClosed as closed:
             if closed.rcvd is not None and closed.rcvd.code in FINAL_CLOSE_CODES:
                 raise SessionEndedError(closed.rcvd.reason) from None

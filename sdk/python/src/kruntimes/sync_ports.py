@@ -14,6 +14,7 @@ from websockets.exceptions import ConnectionClosed
 from . import requests
 from .sync_concurrency import Event, Worker, opens, uninterrupted
 from .sync_connection import SessionFeature
+from .sync_heartbeat import AgentSocket, SilentConnectionError
 from .errors import KruntimesError, SessionEndedError, StatusError, TransportError
 from .listeners import HOST, Listener, TcpConnection
 from .models import PortUrl
@@ -26,7 +27,7 @@ class PortForward:
     """A port on this machine whose connections lead to a port in a session. Create it with `forward_port()`."""
 
     def __init__(
-        self, local_port: int, connect: Callable[[], Connection], on_error: Callable[[Exception], object] | None
+        self, local_port: int, connect: Callable[[], AgentSocket], on_error: Callable[[Exception], object] | None
     ) -> None:
         self._connect = connect
         self._on_error = on_error
@@ -76,12 +77,14 @@ class PortForward:
         self._sockets.add(socket)
         sender = Worker(_send_all, local, socket)
         try:
-            while not self._closed.is_set() and (data := socket.recv(decode=False)):
+            while not self._closed.is_set() and (data := socket.next_message()):
                 local.write(data)
             local.end()
             sender.join()
-        except (ConnectionClosed, OSError):
+        except (ConnectionClosed, OSError, SilentConnectionError) as error:
             local.abort()
+            if isinstance(error, SilentConnectionError) and self._on_error is not None:
+                self._on_error(error)
         finally:
             sender.cancel()
             self._sockets.discard(socket)
@@ -133,13 +136,12 @@ class PortMethods(SessionFeature):
         self._connection.on_disconnect(partial(forward._stop, ended))
         return forward
 
-    def _connect_port(self, port: int, dry_run: bool = False) -> Connection:
-        # A slow reader delays pongs without limit, so this socket sends no pings.
+    def _connect_port(self, port: int, dry_run: bool = False) -> AgentSocket:
         request = requests.session_socket(self.namespace, self.name)
-        socket = self._api.socket(request, PROTOCOL, ping_interval=None, max_queue=16)
+        socket = self._api.agent_socket(request, PROTOCOL, max_queue=16)
         try:
             socket.send(json.dumps({"port": port, "dryRun": dry_run}))
-            response = json.loads(socket.recv())
+            response = json.loads(socket.next_message())
             if response["type"] == "failed":
                 raise StatusError(response["code"], response["reason"], response["message"])
             return socket

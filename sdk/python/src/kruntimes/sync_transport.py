@@ -7,12 +7,13 @@ from collections.abc import Iterator, Callable
 from contextlib import contextmanager
 from dataclasses import replace
 from time import monotonic
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 import httpx
 from websockets.sync.client import ClientConnection
 
 from .sync_concurrency import Semaphore, sleep
+from .sync_heartbeat import AgentSocket
 from .sync_link import Link
 from .errors import NOT_SERVED, KruntimesError, StatusError, TransportError, is_unserved
 from .requests import Request
@@ -21,8 +22,8 @@ from .servers import Endpoints, Server
 
 T = TypeVar("T")
 
-TIMEOUT = httpx.Timeout(10, read=None)
-"""There is no read timeout, because each task and function has its own timeout."""
+TIMEOUT = httpx.Timeout(10, read=2 * 3600 + 60)
+"""For function calls. Nothing arrives while a call waits for a replica and then runs, and each of the two can take an hour."""
 IDLE_TIMEOUT = httpx.Timeout(10, read=45, pool=None)
 """For requests that can be retried: a connection that is silent for this long counts as broken."""
 MAX_MESSAGE = 4 * 1024 * 1024
@@ -98,6 +99,11 @@ class Transport:
         """
         options = {"max_size": MAX_MESSAGE, "max_queue": None, **options}
         return self._route(request, lambda link, routed: link.socket(routed, subprotocol, options))
+
+    def agent_socket(self, request: Request, subprotocol: str, **options: Any) -> AgentSocket:
+        """Like `socket`, for a connection to a session or to one of its ports."""
+        opened = self.socket(request, subprotocol, create_connection=AgentSocket, ping_interval=None, **options)
+        return cast(AgentSocket, opened)
 
     def close(self) -> None:
         for link in self._links.values():
