@@ -1,15 +1,13 @@
+import type { CopiedFiles } from "#sdk/source/private-files.ts";
 import type { Environment } from "../environment.ts";
 
-/**
- * Names the files of an upload that Git ignores, or that may contain secrets.
- * @param paths the files to upload, relative to the directory. Default: all of them.
- */
+/** Names the files of an upload that Git ignores, or that may contain secrets. */
 export async function warnAboutPrivateFiles(
-  { err }: Pick<Environment, "err">,
+  { err }: Environment,
   directory: string,
-  paths?: readonly string[],
+  copied: CopiedFiles,
 ): Promise<void> {
   const { privateFilesWarning } = await import("#sdk/source/private-files.ts");
-  const warning = await privateFilesWarning(directory, paths);
+  const warning = await privateFilesWarning(directory, copied);
   if (warning !== undefined) err.write(`Warning: ${warning}\n`);
 }

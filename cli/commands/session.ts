@@ -170,7 +170,7 @@ export const addSession: AddCommand = (parent, env, end) => {
       await inSession(endpoints.name, flags, async (session) => {
         // The copy reports a path that cannot be read.
         const kind = endpoints.upload ? await env.copies.kind(endpoints.source).catch(() => undefined) : undefined;
-        if (kind === "Directory") await warnAboutPrivateFiles(env, endpoints.source);
+        if (kind === "Directory") await warnAboutPrivateFiles(env, endpoints.source, { followsOuterLinks: true });
         // Disconnecting fails the transfer, which then removes its partial file.
         void aborted(env.interrupted).then(() => session.disconnect());
         await copy(env.copies, session, endpoints, (line) => env.err.write(line)).catch((error: unknown) => {

@@ -12,11 +12,12 @@ import type { AgentDeps } from "../deps.ts";
 /** These failures exist to free the disk. */
 const diskReasons: readonly RunFailureReason[] = ["DiskPressure", "DiskLimitExceeded"];
 
-/** Only the last attempt of a task leaves results, because the next attempt would write them again. */
+/** Only the last attempt of a task or a session leaves results, because the next attempt would write them again. */
 export function leavesResults(attempt: Pick<Attempt, "run" | "forbidsRetry">, outcome: AttemptOutcome): boolean {
   const { spec, status } = attempt.run;
-  if (modeOf(spec) !== "task" || status === undefined) return false;
-  if (outcome.kind !== "Failed") return true;
+  if (modeOf(spec) === "function" || status === undefined) return false;
+  // A session that has opened is never retried.
+  if (outcome.kind !== "Failed" || status.phase === "Ready" || status.phase === "Finalizing") return true;
   const retry = withUncountedAttempts(retryOfAttempt(attempt), status, outcome.reason);
   return !isRetried(retry, status.attempt ?? 0, outcome.reason, outcome.exitCode);
 }

@@ -194,7 +194,7 @@ async function writeSource(
       ? {}
       : { credentials: gitCredentials(source.repoURL, secret, await lookup.data("Secret", secret)) }),
     ...(source.commitSHA === undefined ? {} : { ref: source.commitSHA }),
-    ...((hasHandler(run) || mode?.task?.storeSource) && { entrypoint: false as const }),
+    ...((hasHandler(run) || mode?.session || mode?.task?.storeSource) && { entrypoint: false as const }),
     ...(mode?.task?.entrypoint !== undefined && { entrypoint: mode.task.entrypoint }),
   };
   return pools.clone.run(() => fetchGitSource(files, git, layout, request, signal), signal);

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { get } from "node:https";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { failure } from "#kube/transport.ts";
@@ -89,4 +89,27 @@ test("connections that send nothing neither lock the gateway out nor displace a 
   client.ping();
   await once(client, "pong");
   for (const socket of idleSockets) socket.destroy();
+});
+
+test("a client whose pongs wait behind its upload stays connected until it goes silent", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const pair = makeCertificate("localhost");
+  const echo: Service["connect"] = async (socket) => {
+    await Array.fromAsync(socket.messages(), (message) => socket.send(message)).catch(() => {});
+  };
+  const session = { rejection() {}, connect: echo } as unknown as Service;
+  const address = { host: "127.0.0.1", port: 0, pair, identify: async () => "gateway" as const };
+  const port = await serveServices(address, { clock: systemClock, logger: memoryLogger(), find: () => session });
+  onTestFinished(() => port.close());
+  const tls = { ca: pair.cert, servername: "localhost", cert: pair.cert, key: pair.key };
+  const client = new WebSocket(`${port.endpoint.url}/runs/u/session`, { ...tls, autoPong: false });
+  await once(client, "open");
+  for (let round = 0; round < 4; round++) {
+    vi.advanceTimersByTime(15_000);
+    client.send("input");
+    await once(client, "message");
+  }
+  vi.advanceTimersByTime(30_000);
+  await once(client, "close");
 });

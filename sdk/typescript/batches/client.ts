@@ -121,6 +121,11 @@ export function batchClient({ context, once, route }: ClientDeps): BatchClient {
     const isFiles = typeof list === "object" && "paths" in list;
     const size = typeof list === "number" ? list : isFiles ? list.paths.length : list.bytes.length;
     if (needsResults && size === 0) return undefined;
+    const warning =
+      isFiles && size > 0
+        ? await (await import("#sdk/source/private-files.ts")).privateFilesWarning(list.base, list)
+        : undefined;
+    if (warning !== undefined) emitWarning(warning);
     const program = await specOfWork(work, {
       read: async (path) => (await import("#sdk/functions/code-files.ts")).readCode(path),
       store: (folder, runtime) => sourceOf(folder, route.upload(runtime), { signal }),

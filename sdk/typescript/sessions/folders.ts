@@ -1,6 +1,7 @@
 /** `uploadFolder` and `downloadFolder`. */
 import type { FolderResult } from "#api/sessions/files.ts";
 import { printable } from "../text.ts";
+import { emitWarning } from "../warning.ts";
 import { OperationFailedError } from "./errors.ts";
 import { type CopyProblem, FolderCopy, type FolderCopyDeps } from "./folder-copy.ts";
 import type { FolderOptions } from "./session-files.ts";
@@ -13,6 +14,8 @@ type FolderDeps = Pick<FolderCopyDeps, "files" | "session" | "boundary">;
 
 export async function uploadFolder(deps: FolderDeps, from: string, to: string, options: FolderOptions) {
   const boundary = await deps.files.realPath(from);
+  const warning = await (await import("../source/private-files.ts")).privateFilesWarning(boundary);
+  if (warning !== undefined) emitWarning(warning);
   return copyFolder({ ...deps, boundary }, options, (copy) => copy.upload(from, to));
 }
 

@@ -16,9 +16,11 @@ test("a warning names ignored files, files for secrets, and links to them", asyn
   const directory = join(await repositoryOf(files), "a");
   await symlink("key.pem", join(directory, "inside"));
   await symlink("../.gitignore", join(directory, "outside"));
-  expect(await privateFilesWarning(directory)).toMatch(/: \.env, inside, key\.pem, out\/, outside$/);
-  expect(await privateFilesWarning(directory, ["main.py", "out/x"])).toMatch(/: out\/$/);
-  expect(await privateFilesWarning(directory, ["main.py"])).toBeUndefined();
+  expect(await privateFilesWarning(directory, { followsOuterLinks: true })).toMatch(
+    /: \.env, inside, key\.pem, out\/, outside$/,
+  );
+  expect(await privateFilesWarning(directory, { paths: ["main.py", "out/x"] })).toMatch(/: out\/$/);
+  expect(await privateFilesWarning(directory, { paths: ["main.py"] })).toBeUndefined();
 });
 
 test("an ignored directory that the user has chosen causes no warning", async () => {

@@ -12,14 +12,18 @@ import { secretName } from "./list-folder.ts";
 
 const maxNamed = 10;
 
-/**
- * Returns a warning that names those files, or undefined if there are none.
- * @param paths the files to copy, relative to the directory and with `/` as the separator. Default: all of them.
- */
-export async function privateFilesWarning(directory: string, paths?: readonly string[]): Promise<string | undefined> {
+export interface CopiedFiles {
+  /** The files to copy, relative to the directory and with `/` as the separator. Default: all of them. */
+  readonly paths?: readonly string[];
+  /** Whether the copy follows a link that leaves the directory, without the user having named that link. */
+  readonly followsOuterLinks?: boolean;
+}
+
+/** Returns a warning that names those files, or undefined if there are none. */
+export async function privateFilesWarning(directory: string, copied: CopiedFiles = {}): Promise<string | undefined> {
   let found: string[];
   try {
-    found = await findPrivateFiles(await realpath(directory), paths && withParents(paths));
+    found = await findPrivateFiles(await realpath(directory), copied);
   } catch (error) {
     return `could not check whether ${directory} has files that Git ignores: ${errorMessage(error)}`;
   }
@@ -39,14 +43,15 @@ function withParents(paths: readonly string[]): ReadonlySet<string> {
   return selected;
 }
 
-async function findPrivateFiles(root: string, selected: ReadonlySet<string> | undefined): Promise<string[]> {
+async function findPrivateFiles(root: string, { paths, followsOuterLinks = false }: CopiedFiles): Promise<string[]> {
+  const selected = paths && withParents(paths);
   const ignored = new IgnoredFiles(root);
   const found: string[] = [];
 
   async function leadsToPrivateFile(link: string): Promise<boolean> {
     const target = await realpath(link).catch(() => undefined);
     if (target === undefined) return false;
-    if (!isInside({ path: target, directory: root, separator: sep })) return true;
+    if (!isInside({ path: target, directory: root, separator: sep })) return followsOuterLinks;
     const path = relative(root, target).replaceAll(sep, "/");
     return secretName.test(posix.basename(path)) || ignored.coversTarget(path, (await stat(target)).isDirectory());
   }

@@ -1,6 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { runs, runtimes, sessionSnapshots } from "#api/resources.ts";
 import type { Session } from "#sdk/index.ts";
+import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { namespace } from "../support/cluster.ts";
 import { artifactStore, type Fixture } from "./fixture.ts";
 import type { Column } from "./rules.ts";
@@ -91,9 +92,10 @@ export const sessions: Column = {
   async oldVersion(f) {
     await f.runtime();
     const session = await sessionWithNotes(f, "lab");
-    const template = { spec: { initContainers: [{ name: "broken", image: "local", command: ["false"] }] } };
+    const env = [{ name: "TOKEN", valueFrom: { secretKeyRef: { name: "missing", key: "token" } } }];
+    const template = { spec: { containers: [{ name: "runtime", image: "broken", env }] } };
     await f.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { template } });
-    await f.expect.poll(async () => (await f.cluster.pods("bash")).length).toBe(2);
+    await f.expect.poll(async () => JSON.stringify(await f.cluster.pods("bash"))).toContain("UnsupportedVariable");
     f.expect(await session.exec("cat notes")).toMatchObject({ stdout: notes });
     f.expect((await f.client.of(runs).get({ name: "lab", namespace })).status?.phase).toBe("Ready");
   },
@@ -119,8 +121,8 @@ export const sessions: Column = {
     await session.snapshot({ name: "nothing" });
     await session.pause();
     await sdk.resumeSession("lab");
-    await f.krtOk(["session", "cp", f.path("empty"), "lab:data"]);
-    await f.krtOk(["session", "cp", "lab:data", f.path("back")]);
+    await f.krtOk(["session", "cp", f.path("empty"), "lab:data"], { copies: systemCopies });
+    await f.krtOk(["session", "cp", "lab:data", f.path("back")], { copies: systemCopies });
     const copy = await sdk.openSession({ runtime: "bash", snapshot: "nothing" });
     f.expect(await Array.fromAsync(copy.listFiles())).toEqual([]);
   },

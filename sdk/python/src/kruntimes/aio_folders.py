@@ -27,6 +27,7 @@ from .folders import (
     walk,
 )
 from .models import FolderResult
+from .private_files import warn_about_private_files
 
 MAX_TRANSFERS = 16
 """Overlapping the transfers hides the round trips, which dominate the time for small files."""
@@ -46,6 +47,7 @@ class AsyncFolderMethods(AsyncFileMethods):
         Raises `OperationFailedError` with the reason `FileFailed` if some entries could not be copied, and `ValueError`
         after `max_bytes`, which is 10 GiB by default.
         """
+        await to_thread(warn_about_private_files, local_path)
         async with _AsyncFolderCopy(self, max_bytes) as copy:
             await copy.upload(Path(local_path), os.fspath(path))
         return copy.report.result()

@@ -16,6 +16,7 @@ from .batches import MAX_ITEMS, MAX_LIST_BYTES
 from .errors import KruntimesError
 from .folders import folded_name, is_local_name, is_repository_metadata, open_replacement
 from .models import ItemFile, ItemResult
+from .private_files import warn_about_private_files
 
 _PIECE_BYTES = 16 * 1024 * 1024
 _MAX_INPUT_BYTES = 640 * _PIECE_BYTES
@@ -93,6 +94,8 @@ class InputFiles:
         # The base of a single directory or pattern does not depend on the files in it.
         is_inferred = files.base_dir is None and (len(files.paths) > 1 or any(map(os.path.isfile, files.paths)))
         self.annotations = {_INFERRED_BASE: os.path.realpath(self._base)} if is_inferred else {}
+        if self.paths:
+            warn_about_private_files(self._base, self.paths)
         """Annotations for the Batch, with which any client can later save its files safely."""
         if is_inferred and self._skipped is not None:
             self._check_edit_in_place(found, self._skipped)

@@ -33,11 +33,12 @@ _MAX_REWINDS = 3
 _JUNCTION_TAG = 0xA0000003
 
 _TRIM_ADVICE = "list the files that the program does not need in .gitignore"
+SECRET_NAME = r"\.(envrc|(env|secrets)(\..*)?)"
 _NEVER_INCLUDED = {
     r"\.git": "Git data",
     r"node_modules": "installed packages",
     r"__pycache__|\.(mypy|pytest|ruff)_cache|\.tox|\.nox|\.ipynb_checkpoints": "Python cache",
-    r"\.(envrc|(env|secrets)(\..*)?)": "may contain secrets",
+    SECRET_NAME: "may contain secrets",
     r"\.kruntimes": "kruntimes data",
 }
 
