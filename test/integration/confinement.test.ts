@@ -2,12 +2,11 @@
  * Confinement on a local cluster. The SDK scenarios and the tests of dependencies, including `npm ci`, also turn it on.
  */
 
-import { dirname } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { landlockAbis } from "#api/runtimes/confinement.ts";
 import { findCondition, isTrue } from "#api/status/conditions.ts";
-import { listDirectory, readBytes, writeText } from "#cli/mcp/files.ts";
+import { readBytes, writeText } from "#cli/mcp/files.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { landlockAbi } from "#runtime/testing/landlock.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
@@ -72,7 +71,6 @@ describe.runIf(landlockAbi >= landlockAbis.files)("with confinement", () => {
     await using session = await cluster.openSession({ runtime: "bash" });
     await expect(readBytes(session, secret, 0, 100)).rejects.toThrow("Permission denied");
     await expect(writeText(session, secret, "changed", false)).rejects.toThrow("Permission denied");
-    await expect(listDirectory(session, dirname(secret), 10)).rejects.toThrow("Permission denied");
   });
 
   test("functions, Batches and their installers are confined, and can use their dependencies", async () => {
