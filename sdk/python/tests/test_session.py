@@ -82,12 +82,12 @@ def test_a_command_runs_once_and_whole_over_broken_connections(
     receive = ClientConnection.recv
     counts: dict[ClientConnection, int] = {}
 
-    def breaking(connection: ClientConnection) -> str | bytes:
+    def breaking(connection: ClientConnection, timeout: float | None = None) -> str | bytes:
         counts[connection] = counts.get(connection, 0) + 1
         if counts[connection] == 12:
             with socket.socket(fileno=os.dup(connection.socket.fileno())) as raw:
                 raw.shutdown(socket.SHUT_RDWR)
-        return receive(connection)
+        return receive(connection, timeout)
 
     monkeypatch.setattr(ClientConnection, "recv", breaking)
     text = "".join(f"{n}\n" for n in range(400_000))

@@ -28,6 +28,7 @@ from .folders import (
     walk,
 )
 from .models import FolderResult
+from .private_files import warn_about_private_files
 
 MAX_TRANSFERS = 16
 """Overlapping the transfers hides the round trips, which dominate the time for small files."""
@@ -47,6 +48,7 @@ class FolderMethods(FileMethods):
         Raises `OperationFailedError` with the reason `FileFailed` if some entries could not be copied, and `ValueError`
         after `max_bytes`, which is 10 GiB by default.
         """
+        to_thread(warn_about_private_files, local_path)
         with _FolderCopy(self, max_bytes) as copy:
             copy.upload(Path(local_path), os.fspath(path))
         return copy.report.result()
