@@ -41,7 +41,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .command("run")
     .summary("run a Workflow")
     .description(
-      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files. It also stores the Workflows, unless the run is a trial. Files run as a trial if they have a source, or differ from a Workflow that was deployed or applied. A run with --job is also a trial. With --reuse, the new run uses the current code, takes over the inputs and the scheduled time of an earlier run, and keeps the results that are still valid.",
+      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files. It also stores the Workflows, unless the run is a trial. Files run as a trial if they have a source, are GitHub workflows with uncommitted changes, or differ from a Workflow that was deployed or applied. A run with --job is also a trial. With --reuse, the new run uses the current code, takes over the inputs and the scheduled time of an earlier run, and keeps the results that are still valid.",
     )
     .argument("[NAME]", "name of a Workflow (default with --reuse: the Workflow of the earlier run)")
     .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collectValues)

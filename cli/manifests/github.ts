@@ -202,7 +202,7 @@ class Reader {
       settings: tree.settings,
       // GitHub does not run the schedule of another repository's workflow for this repository.
       schedule: target.kind === "lint" ? "check" : this.#isLocal || origin !== undefined ? "warn" : "store",
-      isTrial: tree.submission?.whyTrial() !== undefined,
+      announcesSchedule: target.kind === "import",
       action: tree.sources.action,
       called: (uses) => tree.called.get(uses) ?? `a workflow can call at most ${maxCalledWorkflows} other workflows`,
       hasProgram: this.#isLocal ? files.hasProgram : undefined,
@@ -214,14 +214,17 @@ class Reader {
     // A file that is both named and called keeps the settings for its own run. A call passes the caller's settings.
     if (this.#found.problems.length === errorsBefore && !(isCalled && this.#workflows.has(key))) {
       const object = { metadata: { name: converted.name, namespace }, spec: converted.spec };
+      const text = this.#found.texts.get(file) ?? "";
+      const isUncommitted = target.kind === "cluster" && origin === undefined && !(await files.isCommitted(file, text));
       this.#workflows.set(key, {
         file,
         resource: workflows as ResourceType<KubeObject>,
         object,
         ...tree.submission,
+        isUncommitted,
         at: converted.locate,
         scalar: () => undefined,
-        line: (number) => this.#found.texts.get(file)?.split(/\r?\n/, number)[number - 1] ?? "",
+        line: (number) => text.split(/\r?\n/, number)[number - 1] ?? "",
       });
     }
     return converted;

@@ -21,6 +21,8 @@ export interface Manifest extends Pick<Definition, "neededJobs"> {
    * runs.
    */
   whyTrial?(storedRef?: unknown): string | undefined;
+  /** For such a workflow, whether its file differs from the current commit. */
+  readonly isUncommitted?: boolean;
   /** Returns the object as kubectl reads it from the file. Absent if krt has converted the file. */
   kubectlValue?(): unknown;
   at(path: string, inText?: Position): Position;

@@ -76,6 +76,9 @@ async function trialNotice(
   const advice = `To deploy your files, run \`${deployCommand}\`.`;
   const notice = "Starting a trial, which stores no Workflow.";
   if (trial || executions.some(({ object }) => member(object, "spec", "trial"))) return notice;
+  const uncommitted = definitions.find(({ isUncommitted }) => isUncommitted);
+  if (uncommitted !== undefined)
+    return `${notice} ${uncommitted.file} is not committed. To store it, commit it to the default branch and run it again.`;
   if (definitions.some((definition) => isWorkflow(definition) && member(definition.object, "spec", "source")))
     return `${notice} ${advice}`;
   for (const template of definitions.filter(isTemplate)) {

@@ -1,6 +1,7 @@
 /** Asks Git about the repository that contains a workflow file. */
 import { execFile } from "node:child_process";
-import { dirname, resolve } from "node:path";
+import { realpath } from "node:fs/promises";
+import { basename, dirname, resolve } from "node:path";
 import { promisify } from "node:util";
 import type { InputFiles, Repository } from "../environment.ts";
 
@@ -77,6 +78,14 @@ async function mergeBase(directory: string, branches: readonly string[]): Promis
   }
   return undefined;
 }
+
+/** Unlike `git status`, this also notices an ignored file, and starts none of the repository's filter programs. */
+export const isCommitted: InputFiles["isCommitted"] = async (path, text) => {
+  const file = await realpath(path).catch(() => undefined);
+  const committed = file && (await git(dirname(file), "cat-file", "blob", `HEAD:./${basename(file)}`));
+  // Git can convert line endings when it checks out a file.
+  return committed?.replaceAll("\r\n", "\n") === text.trim().replaceAll("\r\n", "\n");
+};
 
 export const changedFiles: InputFiles["changedFiles"] = async (directory, since) => {
   const defaultBranch = `refs/remotes/origin/${(await defaultBranchOf(directory)) ?? "HEAD"}`;

@@ -101,8 +101,10 @@ test.runIf(ownCluster)("a cache reaches another Pod and a later run through the 
   const rules = [{ apiGroups: ["kruntimes.io", "logs.kruntimes.io"], resources: ["*"], verbs: ["*"] }];
   await using krt = await KrtUser.make(async () => ({ token: await tokenWith(own.name, "author", rules) }));
   const cwd = await servedRepository();
-  const sha = execFileSync("git", ["rev-parse", "HEAD"], { cwd, encoding: "utf8" }).trim();
   await writeFile(join(cwd, "cache.yml"), cacheWorkflow);
+  for (const command of ["add .", "-c user.name=test -c user.email=test@example.com commit -qm second"])
+    execFileSync("git", command.split(" "), { cwd });
+  const sha = execFileSync("git", ["rev-parse", "HEAD"], { cwd, encoding: "utf8" }).trim();
 
   // The second run has no commit, so its first job looks up the latest one.
   for (const [hit, ...workflow] of [

@@ -73,9 +73,10 @@ test.each<[string, Repository, string[]]>([
 });
 
 test("only the default branch stores a schedule", async () => {
-  expect((await submit("new", "trial", { ...shop, branch: "topic" })).err).not.toContain("will start");
+  expect((await submit("new", "trial", { ...shop, branch: "topic" })).err).not.toContain("is active");
   expect(await stored("new")).not.toHaveProperty("on");
-  await submit("new", "merged", { ...shop, origin: "git@one.example:Team/shop.git" });
+  const { err } = await submit("new", "merged", { ...shop, origin: "git@one.example:Team/shop.git" });
+  expect(err).toContain('schedule "0 3 29 2 *" (UTC) is active');
   expect(await stored("new")).toMatchObject({ on: { schedule: [{}] }, jobs: { merged: {} } });
 });
 

@@ -28,6 +28,7 @@ test("each run of a GitHub workflow shows its own event and commit, and the over
     execFileSync("git", ["-c", "user.name=A", "-c", "user.email=a@example.com", ...args], { cwd, encoding: "utf8" });
   await writeFile(join(cwd, "ci.yml"), workflow);
   git("init", "-q", "-b", "main");
+  git("add", ".");
   async function submit(...flags: string[]) {
     git("commit", "-q", "--allow-empty", "-m", "Change");
     const env = { KUBECONFIG: fixture.cluster.cluster.kubeconfig };

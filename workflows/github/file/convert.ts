@@ -49,8 +49,8 @@ export interface ConvertOptions extends ActionSources {
   readonly checksCluster?: boolean | undefined;
   /** Whether to store `on.schedule`, only to check it, or to warn about its errors. */
   readonly schedule: "store" | "check" | "warn";
-  /** Whether the spec is for one run only, so that its schedule has no effect. */
-  readonly isTrial?: boolean | undefined;
+  /** Whether to warn that the schedule will start runs. A submission reports that after it has stored the Workflow. */
+  readonly announcesSchedule?: boolean | undefined;
   /** Returns whether a secret has a value. The name is in upper case. Omit this function if that is not known. */
   readonly hasSecret?: ((name: string) => boolean) | undefined;
   /** Returns a called workflow by its full name, or a message that explains why it is not available. */
@@ -210,7 +210,7 @@ function scheduleOf({ workflow: { on }, options, problems }: Conversion): object
     ...errors.map(({ path, message, advice = "" }) => report(path.replace(/^spec\./, ""), message, advice)),
   );
   if (options.schedule !== "store" || schedule.length === 0) return [];
-  if (!options.isTrial)
+  if (options.announcesSchedule)
     problems.push(
       warning(
         "on.schedule",
