@@ -1,4 +1,5 @@
 import { bufferOf } from "#util/json-bytes.ts";
+import { partialLength } from "./partial-length.ts";
 
 const command = Buffer.from("::add-mask::");
 const newline = 10;
@@ -21,7 +22,7 @@ export class MaskCommands {
   push(chunk: Uint8Array, isLast = false): { readonly bytes: Uint8Array; readonly values: readonly string[] } {
     const data = this.#held.length === 0 ? bufferOf(chunk) : Buffer.concat([this.#held, chunk]);
     const values: string[] = [];
-    let until = isLast ? data.length : data.length - partialCommandLength(data);
+    let until = isLast ? data.length : data.length - partialLength(data, command);
     for (let at = data.indexOf(command); at >= 0; ) {
       const end = data.indexOf(newline, at);
       if (end < 0 && !isLast && data.length - at < maxLineBytes) {
@@ -34,13 +35,6 @@ export class MaskCommands {
     this.#held = Buffer.from(data.subarray(until));
     return { bytes: data.subarray(0, until), values };
   }
-}
-
-/** Returns how many trailing bytes may be the start of the command. */
-function partialCommandLength(data: Buffer): number {
-  let length = Math.min(command.length - 1, data.length);
-  while (length > 0 && !data.subarray(-length).equals(command.subarray(0, length))) length--;
-  return length;
 }
 
 /** Returns the value both as written and unescaped, because the GitHub toolkit escapes line endings and `%`. */

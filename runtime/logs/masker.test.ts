@@ -26,6 +26,11 @@ const cases: Record<string, { secrets: string[]; chunks: string[]; want: string 
     chunks: ["user:pass@ho"],
     want: "***",
   },
+  "a secret that is cut off in the line of a terminated program is masked": {
+    secrets: ["s3cret-token-value", "two words"],
+    chunks: ["key: s3cr", " [termi", "nated]\ntwo [terminated]\ns3cr [term", "inal]\n"],
+    want: "key: *** [terminated]\n*** [terminated]\ns3cr [terminal]\n",
+  },
   "most of a secret at the end of a line is masked": {
     secrets: ["s3cret-token-value"],
     chunks: ["s3cret-token", "\ns3cret\n"],

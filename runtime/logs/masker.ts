@@ -1,3 +1,5 @@
+import { terminatedLineEnd } from "#api/logs/terminated-line.ts";
+import { partialLength } from "./partial-length.ts";
 import { minPatternBytes, PatternIndex } from "./pattern-index.ts";
 
 /** The string that replaces a secret in the log. */
@@ -7,6 +9,7 @@ export const mask = "***";
 export const minSecretBytes = minPatternBytes;
 
 const maskBytes = Buffer.from(mask);
+const terminated = Buffer.from(terminatedLineEnd);
 
 /**
  * Returns the distinct lines of the secret values, longest first. Lines are used because output is read line by line,
@@ -91,7 +94,12 @@ export class Masker {
       return chunk;
     }
     const data = Buffer.concat([this.#held, chunk]);
-    return this.#emit(data, this.#patterns.openFrom(data));
+    const cutOffs: Span[] = [];
+    for (let end = data.indexOf(terminated); end >= 0; end = data.indexOf(terminated, end + 1)) {
+      cutOffs.push(...this.#cutOffAt(data, end));
+    }
+    const undecided = this.#cutOffAt(data, data.length - partialLength(data, terminated)).map(({ start }) => start);
+    return this.#emit(data, Math.min(this.#patterns.openFrom(data), ...undecided), cutOffs);
   }
 
   /**
@@ -101,15 +109,20 @@ export class Masker {
   end(): Uint8Array {
     this.#refresh();
     const end = this.#held.length;
-    const start = this.#mayBeCutOff ? this.#patterns.openFrom(this.#held) : end;
-    return this.#emit(this.#held, end, end - start >= minSecretBytes ? { start, end } : undefined);
+    return this.#emit(this.#held, end, this.#cutOffAt(this.#held, end));
   }
 
-  #emit(data: Buffer, until: number, cutOff?: Span): Uint8Array {
+  /** Returns the beginning of a secret that ends at an offset, as a list of at most one span. */
+  #cutOffAt(data: Buffer, end: number): Span[] {
+    const start = this.#mayBeCutOff ? this.#patterns.openFrom(data.subarray(0, end)) : end;
+    return end - start >= minSecretBytes ? [{ start, end }] : [];
+  }
+
+  #emit(data: Buffer, until: number, cutOffs: readonly Span[]): Uint8Array {
     const parts: Uint8Array[] = [];
     let at = 0;
     let masked = this.#masked - until;
-    for (const { start, end } of this.#spans(data, cutOff)) {
+    for (const { start, end } of this.#spans(data, cutOffs)) {
       if (start >= until) break;
       parts.push(data.subarray(at, start));
       this.#emitted += start - at;
@@ -130,10 +143,9 @@ export class Masker {
   }
 
   /** Returns the spans of all secrets in order, with overlapping spans merged. */
-  #spans(data: Buffer, cutOff: Span | undefined): Span[] {
-    const found: Span[] = this.#masked > 0 ? [{ start: 0, end: this.#masked }] : [];
-    if (cutOff !== undefined) found.push(cutOff);
-    // The step runner ends the last line of a terminated program, and then prints its own messages.
+  #spans(data: Buffer, cutOffs: readonly Span[]): Span[] {
+    const found: Span[] = this.#masked > 0 ? [{ start: 0, end: this.#masked }, ...cutOffs] : [...cutOffs];
+    // A script can end the last line of a program that it has terminated.
     this.#patterns.find(data, (start, end) => found.push({ start, end }), this.#mayBeCutOff);
     found.sort((a, b) => a.start - b.start || b.end - a.end);
     const joined: Span[] = [];

@@ -27,6 +27,15 @@ test("annotations, groups and masks reach the log, and an error annotation does 
   expect(await print(lines)).toMatchObject({ code: 0, log: lines.join("\n") });
 });
 
+test.each([
+  ["half of a sec", "half of a sec [terminated]\n"],
+  ["::warning::half of a sec", "::warning::half of a sec [terminated]\n"],
+  ["::add-mask::value", "::add-mask::value\n"],
+])("the unfinished line of a terminated program is marked, unless it sets a value: %s", async (line, expected) => {
+  const { log } = await testJob().step({ env: { LINE: line }, run: 'printf %s "$LINE"; kill -KILL $$' });
+  expect(log.slice(0, expected.length)).toBe(expected);
+});
+
 test("commands have no effect between stop-commands and its token", async () => {
   const { outputs } = await print(["::stop-commands::t", "::set-output name=a::1", "::t::", "::set-output name=b::2"]);
   expect(outputs).toEqual({ b: "2" });

@@ -1,4 +1,5 @@
 /** Finds the workflow commands in a program's output, and passes everything else on byte for byte. */
+import { terminatedLineEnd } from "#api/logs/terminated-line.ts";
 import { printedForms } from "#util/injected-entries.ts";
 import { type Command, formatCommand, parseCommand, plainLines } from "./commands.ts";
 
@@ -210,8 +211,12 @@ export class CommandStream {
   }
 
   /** Ends an unfinished last line, so that whatever is printed next starts on a new line. */
-  end(): Buffer {
-    return this.#held.length > 0 || this.#isInLine ? this.push(Buffer.from("\n")) : empty;
+  end(wasTerminated = false): Buffer {
+    if (this.#held.length === 0 && !this.#isInLine) return empty;
+    // The mark must not become a part of a command's value.
+    const name = parseCommand(Buffer.concat(this.#held).toString())?.name.toLowerCase() ?? "";
+    const isMarked = wasTerminated && name !== "add-mask" && !settingCommands.has(name);
+    return this.push(Buffer.from(isMarked ? terminatedLineEnd : "\n"));
   }
 }
 

@@ -24,6 +24,8 @@ export interface Deadline {
 
 const files = ["GITHUB_ENV", "GITHUB_OUTPUT", "GITHUB_PATH", "GITHUB_STATE", "GITHUB_STEP_SUMMARY"] as const;
 const maxCapturedBytes = 64 * 1024 * 1024;
+/** The exit code of timeout(1) after it has terminated its program. */
+const timeoutExitCode = 124;
 
 export class Invocation implements CommandEffects {
   /** A private directory, which is deleted when the invocation ends. */
@@ -105,7 +107,8 @@ export class Invocation implements CommandEffects {
       onOutput: (name, chunk) =>
         options.capture ? captured[name].add(chunk) : job.write(name, streams[name].push(chunk)),
     });
-    for (const name of ["stdout", "stderr"] as const) job.write(name, streams[name].end());
+    const wasTerminated = this.#deadline.signal.aborted || code > 128 || code === timeoutExitCode;
+    for (const name of ["stdout", "stderr"] as const) job.write(name, streams[name].end(wasTerminated));
     job.write("stdout", commands.finish());
     return { code, stdout: captured.stdout.text(program), stderr: captured.stderr.text(program) };
   }
