@@ -25,12 +25,15 @@ export const logPath = ({ runUid, attempt }: LogTarget): string => `${logsPath(r
 
 export const storeAreas = ["caches", "workspaces", "installations", "installation-holds"] as const;
 
+/** The start of the paths of all owners' areas. */
+export const storeAreasPrefix = "runs/_";
+
 /**
  * The directory of an owner's objects that belong to no Run. It is in `runs/`, because bucket policies allow only
  * that prefix. Its name is not a valid UID, so the sweep of every release skips it.
  */
 export const cachesPath = (owner: StoreOwner, area: (typeof storeAreas)[number] = "caches"): string =>
-  `runs/_${area}-${sha256(encodeOwner(owner)).slice(0, 32)}`;
+  `${storeAreasPrefix}${area}-${sha256(encodeOwner(owner)).slice(0, 32)}`;
 
 export function objectPath(directory: string, name: string): string {
   const violation = checkArtifactName(name);

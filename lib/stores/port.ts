@@ -20,7 +20,7 @@ export interface ArtifactStore {
   stat(ref: ArtifactLocator): Promise<{ readonly sizeBytes: number } | undefined>;
   /**
    * Lists the Runs of this cluster and namespace that have stored anything, and unowned Runs that have only an empty
-   * directory. In a bucket, this reads the keys of all owners, so a sweep does it only once.
+   * directory. In a bucket, this reads the keys of all owners' Runs, so a sweep does it only once.
    *
    * @param onlyRunUid limits the list to one Run
    */

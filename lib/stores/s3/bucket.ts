@@ -6,7 +6,7 @@ import {
   GetObjectCommand,
   HeadObjectCommand,
   ListMultipartUploadsCommand,
-  paginateListObjectsV2,
+  ListObjectsV2Command,
   type S3Client,
 } from "@aws-sdk/client-s3";
 import { prefixOf } from "#api/artifacts/store-location.ts";
@@ -105,17 +105,33 @@ export class Bucket {
     }
   }
 
-  /** Lists all objects below a directory, without a limit. */
-  async *list(directory: string): AsyncGenerator<BucketObject> {
+  /**
+   * Lists all objects below a directory, without a limit.
+   *
+   * @param skipped the start of paths that the caller does not need. When a page ends with such a path, the listing
+   * continues after all of them.
+   */
+  async *list(directory: string, skipped?: string): AsyncGenerator<BucketObject> {
+    let startAfter: string | undefined;
     try {
-      for await (const { Contents = [] } of paginateListObjectsV2({ client: this.#client }, this.#below(directory))) {
+      for (let from = {}, isLast = false; !isLast; ) {
+        const page = await this.#client.send(new ListObjectsV2Command({ ...this.#below(directory), ...from }));
+        const { Contents = [], NextContinuationToken: ContinuationToken } = page;
         for (const { Key = "", Size = 0, LastModified, ETag } of Contents) {
+          // A server that ignores `StartAfter` starts again.
+          if (startAfter !== undefined && Key <= startAfter) continue;
           yield {
             path: Key.slice(this.prefix.length),
             sizeBytes: Size,
             modifiedAt: LastModified?.getTime() ?? 0,
             etag: ETag,
           };
+        }
+        isLast = !ContinuationToken;
+        from = { ContinuationToken };
+        if (skipped && startAfter === undefined && Contents.at(-1)?.Key?.startsWith(this.prefix + skipped)) {
+          startAfter = `${this.prefix}${skipped}~`;
+          from = { StartAfter: startAfter };
         }
       }
     } catch (error) {

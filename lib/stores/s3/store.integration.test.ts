@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
-import { cachesPath } from "#stores/location.ts";
+import { cachesPath, storeAreas } from "#stores/location.ts";
 import { encodeOwner } from "#stores/owner.ts";
 import { isRetryable, type Store, StoreUnavailableError } from "#stores/port.ts";
 import { storeContract } from "#stores/testing/contract.ts";
@@ -232,6 +232,16 @@ describe("sweeping", () => {
     expect(s3.count("GetObject")).toBe(1);
     await open().delete("u1");
     expect([s3.objects.size, s3.count("DeleteObjects")]).toEqual([1099, 3]);
+  });
+
+  test("skips the caches, saved workspaces and installations of all namespaces when it lists the Runs", async () => {
+    const other = { ...owner, namespace: "other" };
+    for (const area of storeAreas)
+      for (let n = 0; n < 1000; n++) s3.objects.set(`${cachesPath(other, area)}/${n}`, Buffer.from("x"));
+    const entries = ["0", "Z", "a", "source_1"];
+    for (const entry of entries) s3.objects.set(`runs/${entry}/owner.json`, Buffer.from(encodeOwner(owner)));
+    expect(await Array.fromAsync(open().list(), ({ runUid }) => runUid)).toEqual(entries);
+    expect(s3.count("ListObjectsV2")).toBe(2);
   });
 
   test("keeps the marker if a batch fails to delete an object, so that the next sweep finds it", async () => {

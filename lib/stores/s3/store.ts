@@ -12,6 +12,7 @@ import {
   parseArtifactPath,
   runPath,
   storeAreas,
+  storeAreasPrefix,
 } from "#stores/location.ts";
 import { measure } from "#stores/measure.ts";
 import { canRead, encodeOwner, foreignError, isOwner, maxOwnerMarkerBytes, ownerMarkerName } from "#stores/owner.ts";
@@ -118,7 +119,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       string,
       { modifiedAt: number; artifacts: string[]; logs?: NonNullable<StoredRun["logs"]>; marker?: BucketObject }
     >();
-    for await (const object of bucket.list(directory)) {
+    for await (const object of bucket.list(directory, isOrdered ? storeAreasPrefix : undefined)) {
       const runUid = runOf(object.path);
       if (runUid === undefined) continue;
       if (isOrdered && !found.has(runUid)) {

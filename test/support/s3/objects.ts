@@ -74,7 +74,7 @@ export class S3Objects {
         return { code: 200, body: xml("DeleteResult", {}) };
       }
       case "ListObjectsV2":
-        return this.#list(query.get("prefix") ?? "", query.get("continuation-token") ?? "");
+        return this.#list(query.get("prefix") ?? "", query.get("continuation-token") ?? query.get("start-after") ?? "");
       default:
         return this.#get(request);
     }
