@@ -29,16 +29,22 @@ export function instancesOf(job: string, matrix: MatrixPlan, values: ContextValu
   if (matrix.kind === "static") return { ok: true, instances: matrix.instances };
   if (matrix.kind === "dialect") {
     try {
-      return expandMatrix(job, matrix.evaluate(values));
+      const advice = "To skip the job instead, give it a condition such as if: needs.JOB.outputs.LIST != '[]'.";
+      return expandComputed(job, matrix.evaluate(values), false, advice);
     } catch (error) {
       return failed(errorMessage(error));
     }
   }
   const result = evaluateValueTemplate(matrix.value, values);
   if (!result.ok) return failed(result.message, [], "Check the values that the matrix is computed from.");
-  const expanded = expandMatrix(job, result.value, matrix);
-  if (expanded.ok || !expandMatrix(job, result.value, { allowEmpty: true }).ok) return expanded;
-  return { ...expanded, advice: "To accept an empty matrix, set strategy.allow-empty to true." };
+  const advice = "To accept an empty matrix, set strategy.allow-empty to true.";
+  return expandComputed(job, result.value, matrix.allowEmpty, advice);
+}
+
+function expandComputed(job: string, matrix: unknown, allowEmpty: boolean, adviceIfEmpty: string): Instances {
+  const expanded = expandMatrix(job, matrix, { allowEmpty });
+  if (expanded.ok || !expandMatrix(job, matrix, { allowEmpty: true }).ok) return expanded;
+  return { ...expanded, advice: adviceIfEmpty };
 }
 
 type Values = Readonly<Record<string, unknown>>;
