@@ -2,7 +2,8 @@
 import { existsSync } from "node:fs";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { runs, workflowRuns } from "#api/resources.ts";
+import { pods } from "#kube/builtin.ts";
 import { artifactStore, type Fixture } from "./fixture.ts";
 import type { Check, Rule } from "./rules.ts";
 
@@ -91,14 +92,14 @@ export function workflowCells({
 
   return {
     async maintenance(f) {
-      await f.runtime("bash", { rollout: { waitTimeout: "1s" } });
+      await f.runtime();
       const steps = [{ run: "echo work | tee file > ~/file" }, waiting(f), { run: "echo kept $(cat file ~/file)" }];
       await start(f, "ci", file({ build: job(steps) }));
       await untilWaiting(f);
+      const old = await f.cluster.pods("bash");
       const rollout = await f.startRollout();
-      const saves = async () =>
-        (await f.client.of(persistentWorkspaces).list()).items.map(({ status }) => status?.save);
-      await f.expect.poll(saves).toMatchObject([{ reason: "Rollout" }]);
+      // The rollout would wait for the job for six hours before it deletes the Pod.
+      for (const { metadata } of old) await f.client.of(pods).delete(metadata);
       await f.write("continue");
       f.expect(await logAfter(f, "ci")).toContain("kept work work");
       f.expect((await f.cluster.get(workflowRuns, "ci")).status?.jobs?.build?.moves).toHaveLength(1);
