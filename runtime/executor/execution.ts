@@ -16,6 +16,7 @@ import type { ProcessTags } from "#runtime/executor/tags.ts";
 import { startOnTerminal } from "#runtime/executor/terminal.ts";
 import type { Account } from "#runtime/executor/usage/account.ts";
 import type { Accounts } from "#runtime/executor/usage/accounts.ts";
+import { explainBreach } from "#runtime/executor/usage/operation-limits.ts";
 import {
   type Breach,
   type ExecuteRequest,
@@ -109,8 +110,8 @@ export class Execution implements ProcessListener {
     this.#account = deps.accounts.open(request);
     this.#earlierBreach = this.#account.breach;
     this.#earlierKernelBreach = this.#account.operations?.kernelBreach;
-    this.#account.operations?.start(operation ?? "");
     this.#memory = deps.memory.open(this.id, this.#account);
+    this.#account.operations?.start(operation ?? "", () => this.#memory.wasOomKilled({}));
     this.log = new EventLog(deps.retainedBytes, () => this.#continue());
     const { readIntervalMs } = request;
     this.#pacer = readIntervalMs ? new ReadPacer(deps.clock, readIntervalMs, () => this.#applyPauses()) : undefined;
@@ -205,9 +206,10 @@ export class Execution implements ProcessListener {
     const pid = this.#process?.pid ?? -1;
     const usage = libc?.usageOf(pid);
     if (usage !== undefined) accounts.noteExit(this.#account, pid, usage, clock.now() - this.#startTime);
+    this.#account.operations?.noteExit(this.id.operation ?? "", usage ?? { cpuMs: 0, writtenBytes: 0 });
     this.#pacer?.stop();
     if (this.#pacer !== undefined) this.#applyPauses();
-    void this.#settle(cause, signal === null ? { exitCode: code ?? 0 } : { signal }, usage?.writtenBytes ?? 0);
+    void this.#settle(cause, signal === null ? { exitCode: code ?? 0 } : { signal });
   }
 
   async #start(): Promise<void> {
@@ -256,7 +258,7 @@ export class Execution implements ProcessListener {
   /**
    * Runs after the first process exits. Stops the other processes, reads the remaining output, and records the result.
    */
-  async #settle(cause: ExitCause, end: ProcessEnd, writtenBytes: number): Promise<void> {
+  async #settle(cause: ExitCause, end: ProcessEnd): Promise<void> {
     const outOfMemory = cause === "exited" && this.#memory.wasOomKilled(end);
     if (this.id.operation === undefined) await this.#cleanUp();
     const owner = this.#request.backgroundOwner;
@@ -274,20 +276,21 @@ export class Execution implements ProcessListener {
     this.#process?.abandonOutput();
     const isTask = this.id.operation === undefined;
     const hasFailed = !("exitCode" in end) || end.exitCode !== 0;
-    const own = cause === "exited" ? await this.#settleLimits(writtenBytes, hasFailed, outOfMemory) : undefined;
+    const own = cause === "exited" ? await this.#settleLimits(hasFailed, outOfMemory) : undefined;
     const breach = this.#account.breach === this.#earlierBreach ? own : this.#account.breach;
     const unreported = cause === "exited" && !breach ? this.#account.operations?.takeUnreported() : undefined;
+    const explanation = breach && (breach === own ? explainBreach(breach) : breach.message);
     this.#end({
       ...{ cause, ...end, leftoverProcesses },
       outOfMemory: outOfMemory || breach?.reason === "MemoryLimitExceeded",
-      message: breach?.message ?? (unreported ? unreportedMessage(unreported) : leftoverMessage(leftoverProcesses)),
+      message: explanation ?? unreported ?? leftoverMessage(leftoverProcesses),
       ...(isTask && { usage: this.#account.usage }),
       ...(breach && { breach }),
     });
   }
 
   /** Checks the limits once more. For an operation of a session, returns the limit that has ended it. */
-  async #settleLimits(writtenBytes: number, hasFailed: boolean, outOfMemory: boolean): Promise<Breach | undefined> {
+  async #settleLimits(hasFailed: boolean, outOfMemory: boolean): Promise<Breach | undefined> {
     const { accounts } = this.#deps;
     const { operations } = this.#account;
     const { operation } = this.id;
@@ -295,7 +298,7 @@ export class Execution implements ProcessListener {
       await accounts.settle(this.#account, operation === undefined);
       return undefined;
     }
-    await accounts.settleOperation(this.#account, { operation, writtenBytes });
+    await accounts.settleOperation(this.#account);
     const denied = operations.kernelBreach === this.#earlierKernelBreach ? undefined : operations.kernelBreach;
     const wasAffected = denied?.reason === "MemoryLimitExceeded" ? outOfMemory : hasFailed;
     return operations.finish(operation) ?? (wasAffected ? denied : undefined);
@@ -386,9 +389,6 @@ export class Execution implements ProcessListener {
     this.#ended.resolve();
   }
 }
-
-const unreportedMessage = ({ message }: Breach): string =>
-  `the background processes of an earlier command were killed: ${message}`;
 
 function leftoverMessage(count: number): string {
   if (count === 0) return "";

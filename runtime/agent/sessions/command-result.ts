@@ -2,12 +2,7 @@
 import { constants } from "node:os";
 import type { SessionFailure } from "#api/sessions/api.ts";
 import type { StopCause } from "#machines/session-operation/machine.ts";
-import {
-  AttemptEndedError,
-  type Breach,
-  type ExecutionExit,
-  InvalidExecuteRequestError,
-} from "#runtime/executor-client.ts";
+import { AttemptEndedError, type ExecutionExit, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { OperationEvent } from "./operation.ts";
 
@@ -23,16 +18,8 @@ export function startFailureOf(error: unknown): { reason: SessionFailure; messag
   return { reason: error instanceof InvalidExecuteRequestError ? "Invalid" : "Lost", message };
 }
 
-/** Explains which limit has ended a command, and what that means for the session. */
-function describeBreach({ reason, message }: Breach): string {
-  if (reason === "DiskPressure") return message;
-  const advice = reason === "DiskLimitExceeded" ? ", so delete some before you write more" : "";
-  return `${message}; the session keeps its files${advice}`;
-}
-
 export function lastEventOf(exit: ExecutionExit, seq: number): OperationEvent {
-  const { cause, exitCode, signal, outOfMemory, breach } = exit;
-  const message = breach === undefined ? exit.message : describeBreach(breach);
+  const { cause, exitCode, signal, outOfMemory, breach, message } = exit;
   switch (cause) {
     case "timed-out":
       return { type: "failed", seq, reason: "TimedOut", message: "the command exceeded its timeout and was stopped" };

@@ -29,7 +29,7 @@ export class Account {
   grownBytes = 0;
   /** The latest breach. A chunk of a Batch continues after a breach, so it can have several. */
   breach: Breach | undefined;
-  /** Set for a session. A limit then kills only one operation, and does not set {@link breach}. */
+  /** Set for a session. A limit that kills only one operation does not set {@link breach}. */
   operations: OperationLimits | undefined;
   /** Whether the task's result is decided, so that it cannot report a later breach. */
   isSettled = false;

@@ -13,11 +13,11 @@ import {
   type ExecutorHealth,
   executionKey,
 } from "#runtime/executor-client.ts";
-import type { Cancel } from "#system/ports.ts";
+import { type Cancel, sleep } from "#system/ports.ts";
 import { Account } from "./account.ts";
-import { memoryBreach, processBreach } from "./breaches.ts";
+import { diskCeilingBreach, memoryBreach, processBreach } from "./breaches.ts";
 import type { DiskGuard } from "./disk-guard.ts";
-import { type ExitedOperation, OperationLimits } from "./operation-limits.ts";
+import { minWrittenBytes, OperationLimits } from "./operation-limits.ts";
 import { pauseOnly } from "./pause.ts";
 import { exceedsOwnPeak, memoryOf, type ProcessSample, type ProcessSampler } from "./sampler.ts";
 
@@ -38,6 +38,8 @@ const observing = { minMs: 250, maxMs: 2000, factor: 100 };
 const idleMs = 1000;
 /** The samples are likely to miss the peak of a program that ends within this time. */
 const briefMs = 500;
+/** How long the files of a session are watched to find out whether an unknown writer is still running. */
+const watchMs = 250;
 
 const keyOf = ({ runUid, attempt }: ExecutionId) => executionKey({ runUid, attempt });
 
@@ -46,6 +48,8 @@ export class Accounts {
   readonly #accounts = new Map<string, Account>();
   /** The accounts whose processes are being killed. */
   readonly #killing = new Map<Account, Promise<unknown>>();
+  /** The sessions whose disk breach is being handled. A slow volume must not delay the other limits. */
+  readonly #stoppingWriter = new Map<Account, Promise<unknown>>();
   #pausedPids: ReadonlySet<number> = new Set();
   #cancel: Cancel | undefined;
   #isIdle = true;
@@ -105,11 +109,12 @@ export class Accounts {
   }
 
   /** Like {@link settle}, for an operation of a session. */
-  async settleOperation(account: Account, exited: ExitedOperation): Promise<void> {
+  async settleOperation(account: Account): Promise<void> {
     this.#takeKernelBreach(account);
-    await this.#killing.get(account);
+    await this.#stoppingWriter.get(account);
     const breach = await this.#deps.disk.checkNow(account);
-    if (breach !== undefined) this.#killOffenders(account, breach, exited);
+    if (breach !== undefined) this.#onDiskBreach(account, breach);
+    await this.#stoppingWriter.get(account);
     await this.#killing.get(account);
   }
 
@@ -163,7 +168,7 @@ export class Accounts {
     }
     disk.check(accounts, (account, breach) => {
       // When the Pod's disk is full, only deleting the session's files saves the other Runs.
-      if (account.operations && breach.reason !== "DiskPressure") this.#killOffenders(account, breach);
+      if (account.operations && breach.reason !== "DiskPressure") this.#onDiskBreach(account, breach);
       else this.#kill(account.scope, breach);
     });
     this.#pausedPids = pauseOnly([...disk.paused], this.#pausedPids, this.#deps.processes);
@@ -174,12 +179,16 @@ export class Accounts {
 
   #checkOperations(account: Account): void {
     const { operations, processes, limits } = account;
-    operations?.noteSample(processes, this.#deps.clock.monotonic());
+    operations?.noteSample(processes, limits.disk ? this.#deps.disk.usedBy(account) : 0, this.#deps.clock.monotonic());
     const denied = this.#takeKernelBreach(account);
     // The kernel only denies new processes, so a command that keeps all of them would block every later command.
     const isBlocked = denied?.reason === "ProcessLimitExceeded" && threadsOf(processes) >= (limits.processes ?? 0);
     const breach = isBlocked ? denied : breachOf([account]);
-    if (breach !== undefined) this.#killOffenders(account, breach);
+    if (breach === undefined || this.#killing.has(account)) return;
+    const offender = operations?.largestUser(breach, processes);
+    if (offender === undefined) return;
+    const killed = this.#killOperation(account, offender, breach).then(() => this.#killing.delete(account));
+    this.#killing.set(account, killed);
   }
 
   #takeKernelBreach({ scope, operations }: Account): Breach | undefined {
@@ -188,22 +197,50 @@ export class Accounts {
     return breach;
   }
 
-  #killOffenders(account: Account, breach: Breach, exited?: ExitedOperation): void {
-    if (this.#killing.has(account)) return;
-    const { executor, disk } = this.#deps;
-    const offenders = account.operations?.blame(breach, account.processes, exited) ?? [];
+  #onDiskBreach(account: Account, breach: Breach): void {
+    const { operations } = account;
+    if (operations === undefined || this.#stoppingWriter.has(account)) return;
+    const stopped = this.#stopWriter(account, operations, breach).finally(() => this.#stoppingWriter.delete(account));
+    this.#stoppingWriter.set(account, stopped);
+  }
+
+  /** Kills the operation that makes a session's files grow, or ends the session if that has not helped before. */
+  async #stopWriter(account: Account, operations: OperationLimits, breach: Breach): Promise<void> {
+    const { disk, clock } = this.#deps;
+    const limit = account.limits.disk ?? 0;
+    const used = disk.usedBy(account);
+    // The smallest size that the files have had since the previous breach.
+    const kept = operations.hasExceededDisk ? used - account.grownBytes : 0;
+    operations.hasExceededDisk = true;
+    if (kept > 2 * limit) {
+      await this.#killing.get(account);
+      this.#kill(account.scope, diskCeilingBreach(used, limit));
+      return;
+    }
+    let writer = operations.knownWriter(account.processes, used, account.grownBytes);
+    if (writer === undefined) {
+      const selectWriter = operations.watch(this.#sample(account), kept > limit);
+      await sleep(clock, watchMs);
+      await disk.measureNow(account);
+      if (disk.usedBy(account) <= limit) return;
+      writer = selectWriter(this.#sample(account), disk.usedBy(account) - used >= minWrittenBytes);
+    }
+    if (writer === undefined) operations.blame(undefined, breach);
+    else await this.#killOperation(account, writer, breach);
+    // The files stay, so only further growth counts. Otherwise the command that deletes them would be killed too.
+    await disk.measureNow(account);
+    account.grownBytes = 0;
+  }
+
+  #sample({ id }: Account): ProcessSample[] {
+    return this.#deps.sampler.sample().filter(({ owner }) => keyOf(owner) === keyOf(id));
+  }
+
+  async #killOperation({ id, operations }: Account, offender: string, breach: Breach): Promise<void> {
+    operations?.blame(offender, breach);
     const owns = (marks: Marks) =>
-      marks.executor === executor && keyOf(marks) === keyOf(account.id) && offenders.includes(marks.operation ?? "");
-    const kill = async () => {
-      await killAll({ owns }, { due: 0 }, this.#deps);
-      if (breach.reason === "DiskLimitExceeded") {
-        // The files stay, so only further growth counts. Otherwise the command that deletes them would be killed too.
-        await disk.measureNow(account);
-        account.grownBytes = 0;
-      }
-      this.#killing.delete(account);
-    };
-    this.#killing.set(account, kill());
+      marks.executor === this.#deps.executor && keyOf(marks) === keyOf(id) && (marks.operation ?? "") === offender;
+    await killAll({ owns }, { due: 0 }, this.#deps);
   }
 
   /** There is no grace period, because the program would continue to use what the other Runs need. */

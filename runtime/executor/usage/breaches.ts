@@ -15,3 +15,8 @@ export const diskBreach = (used: number, limit: number): Breach => ({
   reason: "DiskLimitExceeded",
   message: `the Run's files used ${size(used)} of disk space, and its limit is ${size(limit)}`,
 });
+
+export const diskCeilingBreach = (used: number, limit: number): Breach => ({
+  reason: "DiskLimitExceeded",
+  message: `the session was ended, because its files grew to ${size(used)} when they already used more than twice its disk limit of ${size(limit)}; delete files after a command exceeds the limit, or raise the limit`,
+});
