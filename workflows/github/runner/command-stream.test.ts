@@ -36,6 +36,17 @@ test.each([
   expect(log.slice(0, expected.length)).toBe(expected);
 });
 
+test.each([
+  [128, false],
+  [129, true],
+  [192, true],
+  [193, false],
+  [255, false],
+])("an unfinished line is marked only after the exit code of a signal: %i", async (code, isMarked) => {
+  const { log } = await testJob().step({ run: `printf text; exit ${code}` });
+  expect(log.split("\n")[0]).toBe(isMarked ? "text [terminated]" : "text");
+});
+
 test("commands have no effect between stop-commands and its token", async () => {
   const { outputs } = await print(["::stop-commands::t", "::set-output name=a::1", "::t::", "::set-output name=b::2"]);
   expect(outputs).toEqual({ b: "2" });

@@ -26,6 +26,8 @@ const files = ["GITHUB_ENV", "GITHUB_OUTPUT", "GITHUB_PATH", "GITHUB_STATE", "GI
 const maxCapturedBytes = 64 * 1024 * 1024;
 /** The exit code of timeout(1) after it has terminated its program. */
 const timeoutExitCode = 124;
+/** A shell adds 128 to the number of a signal, which is at most 64. Programs such as ssh use 255 for their own errors. */
+const isSignalExitCode = (code: number): boolean => code > 128 && code <= 192;
 
 export class Invocation implements CommandEffects {
   /** A private directory, which is deleted when the invocation ends. */
@@ -107,7 +109,7 @@ export class Invocation implements CommandEffects {
       onOutput: (name, chunk) =>
         options.capture ? captured[name].add(chunk) : job.write(name, streams[name].push(chunk)),
     });
-    const wasTerminated = this.#deadline.signal.aborted || code > 128 || code === timeoutExitCode;
+    const wasTerminated = this.#deadline.signal.aborted || isSignalExitCode(code) || code === timeoutExitCode;
     for (const name of ["stdout", "stderr"] as const) job.write(name, streams[name].end(wasTerminated));
     job.write("stdout", commands.finish());
     return { code, stdout: captured.stdout.text(program), stderr: captured.stderr.text(program) };
