@@ -199,7 +199,9 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
   const selected = withOnlyJobs(orderedPlan(manifests, flags.workflow), flags.job);
   rejectRuns(selected, env.invokedAs);
 
-  const target = { client, trial: flags.trial, deployCommand: deployCommand(paths, flags, env.invokedAs) };
+  const krt = env.invokedAs;
+  const importCommand = `${krt} workflow import ${paths.map(shellArgument).join(" ")} | ${deployCommand(["-"], flags, krt)}`;
+  const target = { client, trial: flags.trial, deployCommand: deployCommand(paths, flags, krt), importCommand };
   const { reuse } = flags;
   const reusing =
     reuse === undefined

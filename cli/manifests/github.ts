@@ -215,13 +215,14 @@ class Reader {
     if (this.#found.problems.length === errorsBefore && !(isCalled && this.#workflows.has(key))) {
       const object = { metadata: { name: converted.name, namespace }, spec: converted.spec };
       const text = this.#found.texts.get(file) ?? "";
-      const isUncommitted = target.kind === "cluster" && origin === undefined && !(await files.isCommitted(file, text));
+      const needsCommit = target.kind === "cluster" && origin === undefined;
+      const commitStatus = needsCommit ? await files.commitStatus(file, text) : undefined;
       this.#workflows.set(key, {
         file,
         resource: workflows as ResourceType<KubeObject>,
         object,
         ...tree.submission,
-        isUncommitted,
+        ...(commitStatus && { commitStatus }),
         at: converted.locate,
         scalar: () => undefined,
         line: (number) => text.split(/\r?\n/, number)[number - 1] ?? "",

@@ -1,6 +1,7 @@
 import type { KubeObject, New } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { asNew, type Definition } from "#sdk/definitions/definition.ts";
+import type { CommitStatus } from "../environment.ts";
 import { findKind } from "./kinds.ts";
 import { member } from "./members.ts";
 import { isNonEmptyString, isUnset, metadataProblem, missing } from "./metadata.ts";
@@ -21,8 +22,8 @@ export interface Manifest extends Pick<Definition, "neededJobs"> {
    * runs.
    */
   whyTrial?(storedRef?: unknown): string | undefined;
-  /** For such a workflow, whether its file differs from the current commit. */
-  readonly isUncommitted?: boolean;
+  /** For such a workflow, whether the current commit has its file. */
+  readonly commitStatus?: CommitStatus;
   /** Returns the object as kubectl reads it from the file. Absent if krt has converted the file. */
   kubectlValue?(): unknown;
   at(path: string, inText?: Position): Position;

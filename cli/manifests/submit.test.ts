@@ -28,6 +28,7 @@ function setup() {
         client,
         sources: { upload: async (manifest) => manifest },
         deployCommand: "",
+        importCommand: "",
         note: (note) => notes.push(note),
       },
     );
@@ -127,6 +128,7 @@ function runUnderPolicy(allowed: readonly string[], trial = false) {
     trial,
     sources: { upload: async (manifest) => manifest },
     deployCommand: "",
+    importCommand: "",
     note: () => {},
   });
   return { client, submitted };

@@ -22,6 +22,8 @@ export interface SubmitOptions extends SubmitDeps {
   readonly trial?: boolean | undefined;
   /** The command that deploys the same files. */
   readonly deployCommand: string;
+  /** The command that imports and deploys the same files, if they are GitHub workflows. */
+  readonly importCommand: string;
   readonly whyKept?: WhyKept;
 }
 
@@ -63,7 +65,7 @@ export async function previewRuns(plan: Plan, options: SubmitOptions): Promise<W
   return runs;
 }
 
-type TrialOptions = Pick<SubmitOptions, "client" | "trial" | "deployCommand" | "whyKept">;
+type TrialOptions = Pick<SubmitOptions, "client" | "trial" | "deployCommand" | "importCommand" | "whyKept">;
 
 export const runsAsTrial = async (plan: Plan, options: TrialOptions): Promise<boolean> =>
   (await trialNotice(plan, options)) !== undefined;
@@ -71,14 +73,17 @@ export const runsAsTrial = async (plan: Plan, options: TrialOptions): Promise<bo
 /** Returns the line that announces a trial, or undefined if the plan is not a trial. */
 async function trialNotice(
   { definitions, executions }: Plan,
-  { client, trial, deployCommand, whyKept }: TrialOptions,
+  { client, trial, deployCommand, importCommand, whyKept }: TrialOptions,
 ): Promise<string | undefined> {
   const advice = `To deploy your files, run \`${deployCommand}\`.`;
   const notice = "Starting a trial, which stores no Workflow.";
   if (trial || executions.some(({ object }) => member(object, "spec", "trial"))) return notice;
-  const uncommitted = definitions.find(({ isUncommitted }) => isUncommitted);
-  if (uncommitted !== undefined)
-    return `${notice} ${uncommitted.file} is not committed. To store it, commit it to the default branch and run it again.`;
+  for (const { file, commitStatus } of definitions) {
+    if (commitStatus === "uncommitted")
+      return `${notice} ${file} is not committed. To store it, commit it to the default branch and run it again.`;
+    if (typeof commitStatus === "object")
+      return `Warning: could not check whether ${file} is committed: ${commitStatus.gitError}\n${notice} To store the file without Git, run \`${importCommand}\`.`;
+  }
   if (definitions.some((definition) => isWorkflow(definition) && member(definition.object, "spec", "source")))
     return `${notice} ${advice}`;
   for (const template of definitions.filter(isTemplate)) {

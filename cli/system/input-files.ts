@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { InputFiles } from "../environment.ts";
 import { download, downloadDirectory } from "./download-repository.ts";
-import { changedFiles, isCommitted, repositoryOf } from "./repository.ts";
+import { changedFiles, commitStatus, repositoryOf } from "./repository.ts";
 
 export const systemFiles: InputFiles = {
   async list(path) {
@@ -26,7 +26,7 @@ export const systemFiles: InputFiles = {
   },
   hasProgram: (name) => (process.env.PATH ?? "").split(delimiter).some((each) => existsSync(join(each, name))),
   repositoryOf,
-  isCommitted,
+  commitStatus,
   changedFiles,
   download,
   downloadDirectory,

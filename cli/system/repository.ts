@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { realpath } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { promisify } from "node:util";
+import { errorMessage } from "#util/error-message.ts";
 import type { InputFiles, Repository } from "../environment.ts";
 
 /** Every step receives the commit message as part of the event. */
@@ -11,15 +12,15 @@ const maxMessageLength = 4096;
 /** A repository's configuration can name programs for both, and reading a folder should start neither. */
 const withoutHelpers = ["-c", "core.fsmonitor=false", "-c", "protocol.allow=never"];
 
+async function runGit(directory: string, ...args: string[]): Promise<string> {
+  const options = { timeout: 10_000, maxBuffer: 64 * 1024 * 1024 };
+  const { stdout } = await promisify(execFile)("git", ["-C", directory, ...withoutHelpers, ...args], options);
+  return stdout.trim();
+}
+
 /** Returns undefined if Git is not installed, or returns no result. */
 async function git(directory: string, ...args: string[]): Promise<string | undefined> {
-  try {
-    const options = { timeout: 10_000, maxBuffer: 64 * 1024 * 1024 };
-    const { stdout } = await promisify(execFile)("git", ["-C", directory, ...withoutHelpers, ...args], options);
-    return stdout.trim() || undefined;
-  } catch {
-    return undefined;
-  }
+  return (await runGit(directory, ...args).catch(() => "")) || undefined;
 }
 
 export async function repositoryOf(path: string): Promise<Repository> {
@@ -80,11 +81,20 @@ async function mergeBase(directory: string, branches: readonly string[]): Promis
 }
 
 /** Unlike `git status`, this also notices an ignored file, and starts none of the repository's filter programs. */
-export const isCommitted: InputFiles["isCommitted"] = async (path, text) => {
+export const commitStatus: InputFiles["commitStatus"] = async (path, text) => {
   const file = await realpath(path).catch(() => undefined);
-  const committed = file && (await git(dirname(file), "cat-file", "blob", `HEAD:./${basename(file)}`));
-  // Git can convert line endings when it checks out a file.
-  return committed?.replaceAll("\r\n", "\n") === text.trim().replaceAll("\r\n", "\n");
+  if (file === undefined) return "uncommitted";
+  try {
+    const blob = await runGit(dirname(file), "rev-parse", "--verify", "-q", `HEAD:./${basename(file)}`);
+    const committed = await runGit(dirname(file), "cat-file", "blob", blob);
+    // Git can convert line endings when it checks out a file.
+    return committed.replaceAll("\r\n", "\n") === text.trim().replaceAll("\r\n", "\n") ? "committed" : "uncommitted";
+  } catch (error) {
+    const { code, stderr } = error as { code?: string | number; stderr?: string };
+    // Git exits with 1 if there is no commit or no such file in it, and with 128 if it cannot read the repository.
+    if (code === 1 && !stderr) return "uncommitted";
+    return { gitError: code === "ENOENT" ? "git is not in PATH" : stderr?.trim() || errorMessage(error) };
+  }
 };
 
 export const changedFiles: InputFiles["changedFiles"] = async (directory, since) => {
