@@ -59,7 +59,14 @@ export const e2b: Column = {
     f.expect(await sandbox.files.read("calls")).toBe("call\n".repeat(count));
     f.expect(await info(sandbox)).toMatchObject({ state: "running", endAt });
   },
-  limits: "pending",
+  async limits(f) {
+    await sharedRuntime(f, { defaultLimits: { memory: "64Mi" } });
+    const sandbox = await (await e2bOf(f)).create();
+    await sandbox.files.write("notes", "precious");
+    const greedy = sandbox.commands.run("data=$(head -c 200M /dev/zero | tr '\\0' x); sleep 600");
+    await f.expect(greedy).rejects.toThrow(/memory/i);
+    f.expect((await sandbox.commands.run("cat notes")).stdout).toBe("precious");
+  },
   async failure(f) {
     await sharedRuntime(f);
     const sandbox = await (await e2bOf(f)).create();
