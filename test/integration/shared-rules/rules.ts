@@ -21,7 +21,7 @@ export type Rule = keyof typeof rules;
 export type Check = (fixture: Fixture) => Promise<void>;
 
 /** A check, or a sentence that explains why the rule does not apply. */
-export type Cell = Check | { readonly doesNotApply: string } | "pending";
+export type Cell = Check | { readonly doesNotApply: string };
 
 /** The cells of one kind of work. */
 export type Column = Readonly<Record<Rule, Cell>>;

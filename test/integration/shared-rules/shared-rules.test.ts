@@ -41,8 +41,7 @@ describe.concurrent.for(Object.entries(columns))("%s", ([, column]) => {
   for (const rule of Object.keys(rules) as Rule[]) {
     const title = `${rule}: ${rules[rule]}`;
     const cell = column[rule];
-    if (cell === "pending") test.todo(title);
-    else if (typeof cell === "function") {
+    if (typeof cell === "function") {
       test(title, async ({ expect }) => {
         await using fixture = await Fixture.start(expect);
         await cell(fixture);
