@@ -20,9 +20,11 @@ export const shouldPause = (run: Run): boolean => run.spec.paused === true && !h
 const pauseGraceMs = 15 * 60_000;
 
 /** Returns when the agent must end an attempt, in milliseconds since the epoch. */
-export function killDeadlineOf({ spec, status }: Pick<Run, "spec" | "status">): number | undefined {
-  const deadline = deadlineOf({ spec, status });
+export function killDeadlineOf(run: Pick<Run, "spec" | "status">): number | undefined {
+  const deadline = deadlineOf(run);
   if (deadline === undefined) return undefined;
+
+  const { spec, status } = run;
   const pausesOnTimeout = spec.mode?.session?.pauseOnTimeout === true;
   const end = pausesOnTimeout ? deadline + pauseGraceMs : deadline;
   if (status?.moveTime === undefined || !(pausesOnTimeout || spec.paused)) return end;
