@@ -9,6 +9,7 @@ import { checkSandboxFlags, type SandboxFlags, withSandboxOptions } from "../mcp
 import { mcpOpenTimeoutMs } from "../sessions/opening.ts";
 import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
 import { addMcpConfig } from "./mcp-config.ts";
+import { programSettings } from "./program-options.ts";
 
 interface Flags extends ClusterFlags, SandboxFlags {
   readonly http?: number;
@@ -34,6 +35,7 @@ export const addMcp: AddCommand = (parent, env, end) => {
     .action(async (flags: Flags) => {
       checkSandboxFlags(flags);
       const { runtime = "bash", http, isolated, label: labels, session, openTimeout = mcpOpenTimeoutMs } = flags;
+      const program = programSettings(flags);
       await inCluster(flags, env, async (cluster) => {
         const { idleTimeoutSeconds, Sandbox } = await import("../mcp/sandbox.ts");
         const { openSession, resumeSession } = sessionClient(apiServerSessions(cluster));
@@ -45,6 +47,7 @@ export const addMcp: AddCommand = (parent, env, end) => {
           idleTimeoutSeconds,
           openTimeoutSeconds,
           pauseOnDrain: flags.pauseOnDrain,
+          ...program,
         };
         const resume: typeof resumeSession = (name, options) => resumeSession(name, { openTimeoutSeconds, ...options });
         const createSandbox = () =>

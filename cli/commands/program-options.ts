@@ -32,6 +32,23 @@ export function withProgramOptions(command: Command, subject: string): void {
   for (const option of programOptions(subject)) command.addOption(option);
 }
 
+const flagNames = {
+  env: "env",
+  envFromSecret: "env-from-secret",
+  envFromConfigmap: "env-from-configmap",
+  request: "request",
+  limit: "limit",
+} as const satisfies Record<keyof ProgramFlags, string>;
+
+/** Turns the flags back into arguments. */
+export const programArguments = (flags: ProgramFlags): string[] =>
+  Object.entries(flagNames).flatMap(([key, flag]) =>
+    Object.entries(flags[key as keyof ProgramFlags] ?? {}).flatMap(([name, value]) => [
+      `--${flag}`,
+      `${name}=${value}`,
+    ]),
+  );
+
 function referenceOption(kind: "Secret" | "ConfigMap"): Option {
   const word = kind.toLowerCase();
   return pairsOption(

@@ -46,10 +46,11 @@ test("an MCP sandbox has the configured labels, and an existing session stays op
     return client;
   }
   const run = (client: Client, command: string) => client.callTool({ name: "run_command", arguments: { command } });
-  const owner = await connectWith("--label", "user=u19");
-  await run(owner, "echo hello > shared");
+  const owner = await connectWith("--label", "user=u19", "--env", "GREETING=hello", "--limit", "memory=300Mi");
+  await run(owner, "echo $GREETING > shared");
   const { items } = await cluster.client.of(runs).list({ namespace, labelSelector: "user=u19" });
   const name = items[0]?.metadata.name ?? "";
+  expect(items[0]?.spec.resources?.limits).toEqual({ memory: "300Mi" });
 
   const guest = await connectWith("--session", name);
   expect(JSON.stringify(await run(guest, "cat shared"))).toContain("hello");
