@@ -42,9 +42,7 @@ export async function readInputFiles(flags: FileFlags & ItemFlags, env: Environm
 export function reportSaved(folder: OutputFolder, directory: string, { err }: Environment): boolean {
   err.write(`Saved ${fileCount(folder.count)} in ${directory}\n`);
   if (folder.failedCount > 0)
-    err.write(
-      `Saved ${fileCount(folder.failedCount)} of failed items in ${directory}/${failedItemDirectory("INDEX")}\n`,
-    );
+    err.write(`Saved ${fileCount(folder.failedCount)} of failed items in ${directory}/${failedItemDirectory("*")}\n`);
   if (folder.problem !== undefined) err.write(`krt: ${folder.problem}\n`);
   return folder.problem === undefined;
 }

@@ -72,6 +72,8 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
 
 function damageOf(result: ItemResult): string | undefined {
   const { truncated, invalidUtf8, value } = result;
+  if (truncated && result.error !== undefined)
+    return `exceeded ${maxItemOutputBytes / 1024} KiB, so only its beginning and its end were kept`;
   if (truncated)
     return `was cut off at ${maxItemOutputBytes / 1024} KiB; use smaller items, or upload the output from the item`;
   if (isOutputMasked(result))

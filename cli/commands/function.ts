@@ -55,9 +55,14 @@ const addScale: AddCommand = (parent, env, end) => {
         });
       }
       const current = await inCluster(flags, env, (cluster) =>
-        followRollout(name, flags, cluster, async (options) =>
-          awaitRollout(await scaleFunction(name, flags, cluster), cluster, options),
-        ),
+        followRollout(name, flags, cluster, async (options) => {
+          const scaled = await scaleFunction(name, flags, cluster);
+          return awaitRollout(scaled, cluster, options).catch((error: unknown) => {
+            // The failure may come from an earlier deployment.
+            env.err.write(`The scaling of function ${name} was changed.\n`);
+            throw error;
+          });
+        }),
       );
       env.out.write(`Function ${name} has ${replicaCount(current)}.\n`);
       end(exitCodes.succeeded);

@@ -81,7 +81,7 @@ export const verbs = {
   logs: {
     summary: (_, kind) => `show the logs of a ${kind?.title ?? "Run, a Function or a WorkflowRun"}`,
     details:
-      "Standard output and standard error stay separate. For a WorkflowRun, each line starts with its job and step. For a Function, each line starts with its replica.",
+      "Standard output and standard error stay separate. For a WorkflowRun, each line starts with its job and step. For function/NAME, each line starts with its replica.",
     examples: [
       ["Show the whole log and stream new lines", "logs hello -f"],
       ["Show the last 20 lines of the second attempt", "logs hello --attempt 2 --tail 20"],

@@ -31,7 +31,7 @@ import { BatchFilesError } from "./batches.ts";
 import { isAmbiguous, overwriteError } from "./inferred-base.ts";
 
 /** The files of a failed item are saved apart, so that they neither pass as results nor replace a local file. */
-export const failedItemDirectory = (index: number | "INDEX"): string => `${reservedDirectory}/failed-item-${index}`;
+export const failedItemDirectory = (index: number | "*"): string => `${reservedDirectory}/failed-item-${index}`;
 
 /** After a retry, consecutive items alternate between a few segments. */
 const cachedPages = 4;
