@@ -23,7 +23,7 @@ export interface BatchWork
    */
   readonly code?: string | undefined;
   /** Environment variables, as a map or in the form of a Batch's spec. */
-  readonly env?: Variables | BatchSpec["env"];
+  readonly env?: Readonly<Record<string, string>> | Variables | BatchSpec["env"];
   /** The time limit for each attempt of an item. */
   readonly itemTimeoutSeconds?: number | undefined;
 }

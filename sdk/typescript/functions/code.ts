@@ -24,7 +24,7 @@ export interface FunctionCode extends ResourceOptions {
   /** The name of a Secret with the credentials for a Git repository. */
   readonly gitSecret?: string | undefined;
   /** Environment variables. Later deployments keep the variables that read a Secret or a ConfigMap. */
-  readonly env?: Variables | undefined;
+  readonly env?: Readonly<Record<string, string>> | Variables | undefined;
   /** The names of variables that this deployment must not keep. */
   readonly removeEnv?: readonly string[] | undefined;
   /** The maximum number of concurrent calls for each replica. Default: 4. */
@@ -33,6 +33,8 @@ export interface FunctionCode extends ResourceOptions {
   readonly callTimeoutSeconds?: number | undefined;
   /** The same limit as a duration, such as `2m`. */
   readonly callTimeout?: string | undefined;
+  /** The `memory`, `disk` and `processes` that each replica can use. Default: the Runtime's `defaultLimits`. */
+  readonly limits?: NonNullable<RunSpec["resources"]>["limits"] | undefined;
 }
 
 /** The code of a function cannot be deployed. The message explains what to change. */

@@ -21,7 +21,7 @@ export interface OpenSessionOptions extends CreateOptions, OpeningOptions, Resou
   /** The name of the Runtime on which the session runs. */
   readonly runtime: string;
   /** Environment variables for all commands in the session. */
-  readonly env?: Variables | undefined;
+  readonly env?: Readonly<Record<string, string>> | Variables | undefined;
   /** How many commands can run at the same time. Additional commands are queued. Default: 1. */
   readonly parallelism?: number | undefined;
   /** Ends the session after this many seconds without an operation. Default: no limit. */

@@ -17,7 +17,7 @@ export interface TaskSpec extends Omit<RunSpec, "env">, ResourceOptions {
   /** The arguments of the script or, without a script, the command to run. This is short for `mode.task.args`. */
   readonly args?: readonly string[] | undefined;
   /** Environment variables, as a map or in the form of a Run's spec. */
-  readonly env?: Variables | RunSpec["env"];
+  readonly env?: Readonly<Record<string, string>> | Variables | RunSpec["env"];
   /** The time limit of the task. When it passes, the task ends as `Timeout`. */
   readonly timeoutSeconds?: number | undefined;
 }

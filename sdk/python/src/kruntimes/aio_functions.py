@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TypeVar, cast
 
 from .aio_api import AsyncApi, AsyncFeature
@@ -32,12 +32,12 @@ class AsyncFunctionMethods(AsyncFeature):
         runtime: str | None = None,
         ref: str | None = None,
         git_secret: str | None = None,
-        env: Variables | None = None,
+        env: Mapping[str, str] | Variables | None = None,
         remove_env: Sequence[str] = (),
         parallelism: int | None = None,
         call_timeout_seconds: float | None = None,
         requests: Amounts | None = None,
-        limits: Amounts | None = None,
+        limits: Mapping[str, str | int] | None = None,
         replicas: int | None = None,
         min_replicas: int | None = None,
         max_replicas: int | None = None,

@@ -42,7 +42,7 @@ class SessionMethods(Feature):
         name: str | None = None,
         labels: Mapping[str, str] | None = None,
         annotations: Mapping[str, str] | None = None,
-        env: Variables | None = None,
+        env: Mapping[str, str] | Variables | None = None,
         parallelism: int | None = None,
         isolation: Literal["Pod"] | None = None,
         snapshot: str | None = None,
