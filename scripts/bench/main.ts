@@ -25,6 +25,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   project: () => import("./project.ts"),
   "python-package": () => import("./python-package.ts"),
   reuse: () => import("./reuse.ts"),
+  rivals: () => import("./rivals.ts"),
   scale: () => import("./scale.ts"),
   scheduler: () => import("./scheduler.ts"),
   snapshots: () => import("./snapshots.ts"),

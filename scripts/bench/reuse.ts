@@ -13,6 +13,7 @@ import { apiVersion } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { jsonEqual } from "#util/json.ts";
 import { wholeNumber } from "../options.ts";
+import { installRival } from "./rivals/install.ts";
 import { connectTo, startLocalCluster, tempDirectory } from "./setup.ts";
 import type { Table } from "./table.ts";
 import { timed } from "./timing.ts";
@@ -42,23 +43,6 @@ const train = (seconds: number) => `import time\ndef main():\n    time.sleep(${s
 const brokenReport = "def main(model):\n    raise KeyError('growth')\n";
 const fixedReport = () => `def main(model):\n    print(model, "${randomUUID()}")\n`;
 
-const flow = `from metaflow import FlowSpec, step
-
-class Forecast(FlowSpec):
-    @step
-    def start(self):
-        import train
-        self.model = train.main()
-        self.next(self.end)
-
-    @step
-    def end(self):
-        import report
-        report.main(self.model)
-
-Forecast()
-`;
-
 function workflow(name: string, jobs: object): string {
   return JSON.stringify({ apiVersion, kind: "Workflow", metadata: { name }, spec: { source: { path: "." }, jobs } });
 }
@@ -72,6 +56,7 @@ const pipeline = workflow("forecast", {
 });
 
 export async function measure(table: Table, cleanup: AsyncDisposableStack, options: Options): Promise<void> {
+  const python = await installRival("metaflow");
   const local = options.namespace === undefined ? await startLocalCluster(cleanup, "--runtimes", "python") : undefined;
   const connection = connectTo(cleanup, local?.kubeconfig);
   const namespace = options.namespace ?? connection.namespace;
@@ -83,8 +68,8 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
     model: "3.3",
     "workflow.yaml": workflow("report", { report: job(reports) }),
   });
+  const flow = await readFile(join(import.meta.dirname, "rivals/programs/metaflow_forecast.py"), "utf8");
   const peer = await folderWith(cleanup, { ...scripts, "flow.py": flow });
-  const python = await installMetaflow(cleanup);
 
   const krt = (cwd: string, ...flags: string[]) =>
     run(
@@ -118,15 +103,6 @@ async function folderWith(cleanup: AsyncDisposableStack, files: Files): Promise<
   const folder = await tempDirectory(cleanup);
   for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content);
   return folder;
-}
-
-/** Returns the path of the interpreter. */
-async function installMetaflow(cleanup: AsyncDisposableStack): Promise<string> {
-  const environment = await tempDirectory(cleanup);
-  const python = join(environment, "bin/python");
-  await run("python3", ["-m", "venv", environment]);
-  await run(python, ["-m", "pip", "install", "metaflow==2.19.41"]);
-  return python;
 }
 
 /** Edits the report, and returns the duration of a command in seconds. */

@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { namespaces } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { type Connection, currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
+import { programOf } from "#test/integration/support/entry.ts";
 
 export const tempDirectory = async (cleanup: AsyncDisposableStack): Promise<string> =>
   cleanup.use(await mkdtempDisposable(join(tmpdir(), "krt-bench-"))).path;
@@ -15,7 +16,7 @@ export const tempDirectory = async (cleanup: AsyncDisposableStack): Promise<stri
 export async function startLocalCluster(cleanup: AsyncDisposableStack, ...flags: string[]) {
   const state = await tempDirectory(cleanup);
   const local = (...args: string[]) =>
-    promisify(execFile)(process.execPath, ["bin/krt.mjs", "local", ...args, "--state-dir", state]);
+    promisify(execFile)(process.execPath, [programOf("krt"), "local", ...args, "--state-dir", state]);
   const started = local("up", "--detach", ...flags);
   // An interruption during the start must also stop the cluster.
   cleanup.defer(async () => void (await Promise.allSettled([started]).then(() => local("down"))));
