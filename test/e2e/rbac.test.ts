@@ -128,6 +128,7 @@ const table: Record<string, Permissions> = {
       `functions.kruntimes.io ${read}`,
       "runtimes.kruntimes.io [get]",
       "batches.kruntimes.io [get watch]",
+      "controllerrevisions.apps [get]",
       "pods [get list]",
       "pods/log [get]",
       "leases.coordination.k8s.io [get]",
