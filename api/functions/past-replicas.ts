@@ -8,7 +8,6 @@ import type { Run } from "../kinds/run.ts";
 
 /** A Function that starts a replica every three minutes fills all pages in 33 days. A full page has about 110 KB. */
 export const replicasPerPage = 500;
-export const maxReplicaPages = 32;
 
 export interface PastReplica {
   readonly name: string;

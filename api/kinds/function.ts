@@ -1,5 +1,4 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { maxReplicaPages } from "../functions/past-replicas.ts";
 import type { Resource } from "../meta.ts";
 import {
   AtomicList,
@@ -20,6 +19,8 @@ export const functionPhases = ["Pending", "Progressing", "Deployed", "Failed", "
 
 const maxReplicas = 100;
 const maxOldRevisions = 20;
+/** The number of pages in `status.pastReplicas`. */
+export const maxReplicaPages = 32;
 
 /** Fields of a Run that a replica cannot have. The schema keeps them so that they are rejected instead of dropped. */
 const rejectedFields = {

@@ -1,6 +1,7 @@
 /** The commits of revisions and the records of past replicas, with the test in the role of the scheduler and the agents. */
 import { expect, onTestFinished, test } from "vitest";
-import { maxReplicaPages, replicasPerPage } from "#api/functions/past-replicas.ts";
+import { replicasPerPage } from "#api/functions/past-replicas.ts";
+import { maxReplicaPages } from "#api/kinds/function.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { replicaName } from "#api/names.ts";
 import { functions, runs } from "#api/resources.ts";

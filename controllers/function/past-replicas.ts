@@ -1,14 +1,8 @@
 /** Records finished replicas before they are deleted. See `api/functions/past-replicas.ts`. */
 
-import {
-  maxReplicaPages,
-  type PastReplica,
-  pastReplicaOf,
-  replicaPageName,
-  replicasPerPage,
-} from "#api/functions/past-replicas.ts";
+import { type PastReplica, pastReplicaOf, replicaPageName, replicasPerPage } from "#api/functions/past-replicas.ts";
 import { isReplicaOf, replicaIndex, replicaSelector } from "#api/functions/replicas.ts";
-import type { FunctionResource, ReplicaPage } from "#api/kinds/function.ts";
+import { type FunctionResource, maxReplicaPages, type ReplicaPage } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { functions } from "#api/resources.ts";
