@@ -30,7 +30,7 @@ import { BoundedMap } from "#util/bounded-map.ts";
 import { BatchFilesError } from "./batches.ts";
 import { isAmbiguous, overwriteError } from "./inferred-base.ts";
 
-/** The files of a failed item are saved apart, so that they neither pass as results nor replace a local file. */
+/** The files of a failed item are saved separately, so that they neither pass as results nor replace a local file. */
 export const failedItemDirectory = (index: number | "*"): string => `${reservedDirectory}/failed-item-${index}`;
 
 /** After a retry, consecutive items alternate between a few segments. */

@@ -198,7 +198,7 @@ class OutputFolder:
         """Saves the files of the results. It yields the key of each page that it needs, and expects `add_page` before it continues."""
         base = annotations.get(_INFERRED_BASE)
         for result in results:
-            # The files of a failed item are saved apart, so that they neither pass as results nor replace a local file.
+            # A failed item's files are saved separately, so that they neither pass as results nor replace a file.
             prefix = f"{_RESERVED}/failed-item-{result.index}/" if result.error else ""
             for file in (result.error or result).files or ():
                 if base and not result.error and os.path.exists(existing := os.path.join(self._root, file.path)):
