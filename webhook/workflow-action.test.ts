@@ -93,6 +93,8 @@ test.each<[string, object, Partial<Lookups>, string]>([
   ["an ordinary input of an archived run", ordinary, archived, "admitted"],
   ["the code of an archived run", code, archived, "forbidden"],
   ["an input while the archive is unavailable", code, { ...missing, archivedRun: unavailable }, "undecided"],
+  ["an input while the run cannot be read", ordinary, { workflowRun: unavailable }, "undecided"],
+  ["an input while the snapshot cannot be read", code, { snapshot: unavailable }, "undecided"],
   ["an input of a run that may appear later", ordinary, missing, "forbidden"],
 ])("a Retry that sets %s", async (_, inputs, overrides, verdict) => {
   const found = lookups({
@@ -104,6 +106,13 @@ test.each<[string, object, Partial<Lookups>, string]>([
   const request = { operation: "CREATE", kind: "WorkflowAction", namespace: "n", requester } as const;
   const object = action(inputs, { uid: "w-uid" });
   expect((await review({ ...request, object }, { controller, lookups: found })).kind).toBe(verdict);
+});
+
+test("if the run cannot be read, the failurePolicy decides about the Retry of a user who may create runs", async () => {
+  const found = lookups({ workflowRun: unavailable, mayStart: async () => ({ allowed: true }) });
+  const request = { operation: "CREATE", kind: "WorkflowAction", namespace: "n", requester } as const;
+  const reviewed = review({ ...request, object: action(code) }, { controller, lookups: found });
+  await expect(reviewed).rejects.toThrow("unavailable");
 });
 
 test.each<[string, Lookups["mayStart"]]>([

@@ -33,7 +33,17 @@ export const checkWorkflowAction: Check<WorkflowAction> = async (request, { look
       return target && findPrivilegedChange(target, inputs);
     });
   }
-  const live = await liveTarget(request, lookups);
+
+  let live: Target | undefined;
+  try {
+    live = await liveTarget(request, lookups);
+  } catch (error) {
+    // If the run decides about a permission, the denial tells the client to try again.
+    const verdict = await checkRunPermissionIf(request, lookups, () => Promise.reject(error));
+    if (verdict.kind === "admitted") throw error;
+    return verdict;
+  }
+
   if (live !== undefined) {
     const declared = compileInputs(plainTriggers(live.snapshot.workflow?.spec ?? {}).inputs, "").inputs;
     const override = overrideInputs(declared, live.run, inputs, "spec.retry.inputs");
