@@ -25,8 +25,9 @@ test.each([
   ["slow commands use every slot", { cores: "2", itemMicroseconds: 50_000 }, 32],
   ["a large Batch waits for its first report", { cores: "2" }, 4],
   ["a large Batch stops waiting if no item finishes", { cores: "2", elapsedMs: 1500 }, 32],
-  ["a small Batch does not wait", { cores: "2", spec: { completions: 100 } }, 32],
-  ["a handler uses every slot", { cores: "2", spec: { handler: "main.handle" } }, 32],
+  ["a small Batch waits too", { cores: "2", spec: { completions: 100 } }, 4],
+  ["a handler waits too", { cores: "2", spec: { handler: "main.handle" } }, 4],
+  ["a handler then uses every slot", { cores: "2", spec: { handler: "main.handle" }, itemMicroseconds: 3000 }, 32],
   ["an explicit parallelism applies", { cores: "2", spec: { parallelism: 20 } }, 20],
   ["an invalid annotation sets no limit", { cores: "two" }, 32],
 ])("when Pods share their cores, %s", (_, overrides, expected) => {

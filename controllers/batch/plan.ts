@@ -4,7 +4,7 @@
  * time slice ends.
  */
 
-import { completionsOf, sharedCoresAnnotation } from "#api/batches/children.ts";
+import { sharedCoresAnnotation } from "#api/batches/children.ts";
 import { type Chunk, type Ledger, unfinishedOf } from "#api/batches/ledger.ts";
 import { maxChunkItems, maxParallelism } from "#api/batches/limits.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
@@ -56,8 +56,8 @@ export function parallelismOf(
   const podSlots = sizeFor(requestsOf(spec) ?? {}, sizing) === templateSize ? (sizing.capacity.runs ?? 1) : 1;
   const slots = podSlots * usablePods(runtime, hasRunFor);
   const cores = Number(runtime.metadata.annotations?.[sharedCoresAnnotation]);
-  // Starting more Pods on the same cores would only take CPU time from the commands.
-  const isLimited = Number.isInteger(cores) && hasShortCommands(spec, ledger, hasRunFor);
+  // Starting more Pods on the same cores would only take CPU time from the items.
+  const isLimited = Number.isInteger(cores) && hasShortItems(spec, ledger, hasRunFor);
   return spec.parallelism ?? clamp(isLimited ? clamp(cores, podSlots, slots) : slots, 1, maxParallelism);
 }
 
@@ -73,11 +73,10 @@ function usablePods({ spec, status }: Runtime, hasRunFor: (ms: number) => boolea
   return clamp((status?.readyReplicas ?? 0) + added, 1, maxPods);
 }
 
-/** Until the first report, the commands of a large Batch are assumed to be short. */
-function hasShortCommands(spec: BatchSpec, { itemMicroseconds }: Ledger, hasRunFor: (ms: number) => boolean): boolean {
-  if (spec.handler !== undefined) return false;
-  if (itemMicroseconds !== undefined) return itemMicroseconds < shortCommandMicroseconds;
-  return completionsOf(spec) > firstChunkItems && !hasRunFor(firstReportMs);
+/** Until the first report, items are assumed to be short. A fast call of a handler can still be waiting for I/O. */
+function hasShortItems(spec: BatchSpec, { itemMicroseconds }: Ledger, hasRunFor: (ms: number) => boolean): boolean {
+  if (itemMicroseconds === undefined) return !hasRunFor(firstReportMs);
+  return spec.handler === undefined && itemMicroseconds < shortCommandMicroseconds;
 }
 
 export function timeSliceMs({ startupMs = 0 }: Ledger, elapsedMs: number): number {
