@@ -1,4 +1,4 @@
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { workflows } from "#api/resources.ts";
 import { createClient } from "#kube/client.ts";
 import type { Transport } from "#kube/transport.ts";
@@ -71,6 +71,24 @@ test("a wide run opens only a few watches for its new Runs, and still shows ever
   streams.current(await fixture.target("wide"), new Map());
   await streams.ended();
   expect(printed.size).toBe(20);
+});
+
+test("only the first step of a job and its longer steps open a watch", async () => {
+  const stream = vi.fn(context.client.transport.stream);
+  const client = createClient({ ...context.client.transport, stream });
+  const printed: string[] = [];
+  const streams = new StepStreams(async ({ path }) => void printed.push(path.join("/")), { ...context, client });
+  await fixture.run("chain", { a: job(["one", "two", "three"]) });
+  for (const step of ["one", "two"]) {
+    streams.current(await fixture.target("chain"), new Map());
+    await fixture.finish("chain", "a", step);
+  }
+  streams.current(await fixture.target("chain"), new Map());
+  expect(stream).toHaveBeenCalledTimes(1);
+
+  await fixture.plane.elapse(200);
+  expect(stream).toHaveBeenCalledTimes(2);
+  expect(printed).toEqual(["a/one", "a/two", "a/three"]);
 });
 
 test("attempts that were never observed are shown before the current attempt", async () => {

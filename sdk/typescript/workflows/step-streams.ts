@@ -1,12 +1,16 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { sleep } from "#system/ports.ts";
 import { readFamily } from "./family.ts";
 import { type Family, type StepRun, stepRuns } from "./step-runs.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
 /** Each watch costs a new TLS connection, so one for every step of a wide matrix would overload the API server. */
 const maxWatches = 8;
+
+/** A step that ends within this time needs no watch, because the status then reports the next step. */
+const shortStepMs = 200;
 
 /** A key that sequential steps share: the steps of a job, or of one job in the Workflow that it uses. */
 const chainOf = ({ job, path }: StepRun): string => [job, ...path.slice(1, -1)].join("/");
@@ -97,9 +101,12 @@ export class StepStreams {
   }
 
   async #openWhenCreated(step: StepRun): Promise<void> {
-    const { client, namespace } = this.#context;
+    const { client, clock, namespace } = this.#context;
     const watching = new AbortController();
     this.#awaited.set(chainOf(step), { step, watching });
+    if (this.#last.has(chainOf(step))) await sleep(clock, shortStepMs, watching.signal);
+    if (watching.signal.aborted) return;
+
     const options = {
       namespace,
       fieldSelector: `metadata.name=${step.runName}`,
