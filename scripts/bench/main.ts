@@ -28,6 +28,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   rivals: () => import("./rivals.ts"),
   scale: () => import("./scale.ts"),
   scheduler: () => import("./scheduler.ts"),
+  slots: () => import("./slots.ts"),
   snapshots: () => import("./snapshots.ts"),
   "workspace-move": () => import("./workspace-move.ts"),
 };

@@ -23,27 +23,37 @@ function hasStartedAllJobs({ status }: WorkflowRun): boolean {
   return phases.length > 0 && phases.every((phase) => phase === "Running" || phase === "Succeeded");
 }
 
+type Target = Pick<BenchContext, "client" | "namespace">;
+
+/** Creates a WorkflowRun, and waits until it has succeeded or meets the condition. */
+export async function runSpec(
+  { client, namespace }: Target,
+  spec: WorkflowRun["spec"],
+  cleanup: AsyncDisposableStack,
+  condition = hasEnded,
+): Promise<void> {
+  const api = client.of(workflowRuns);
+  const { metadata } = await api.create({ metadata: { namespace, generateName: "bench-" }, spec });
+  cleanup.defer(async () => {
+    await api.delete(metadata);
+    const selection = { namespace, labelSelector: `${labels.workflowRun}=${metadata.name}`, limit: 1 };
+    await poll("the deletion of Runs", async () => (await client.of(runs).list(selection)).items.length === 0);
+  });
+
+  const ref = { namespace, name: metadata.name };
+  const run = await until(client, workflowRuns, ref, (run) => condition(run) || hasEnded(run), 600_000);
+  if (hasEnded(run) && run.status?.phase !== "Succeeded")
+    throw new Error(`WorkflowRun "${metadata.name}" failed: ${JSON.stringify(run.status)}`);
+}
+
 /** Returns the seconds from the creation of the first WorkflowRun until all of them have succeeded. */
 export async function runAsWorkflows(
-  { client, namespace }: Pick<BenchContext, "client" | "namespace">,
+  target: Target,
   runtime: string,
   { background, workflows }: Workload,
   cleanup: AsyncDisposableStack,
 ): Promise<number> {
-  const api = client.of(workflowRuns);
-  async function runUntil(condition: (run: WorkflowRun) => boolean, jobs: readonly SleepingJob[]): Promise<void> {
-    const spec = specOf(jobs, runtime);
-    const { metadata } = await api.create({ metadata: { namespace, generateName: "bench-" }, spec });
-    cleanup.defer(async () => {
-      await api.delete(metadata);
-      const selection = { namespace, labelSelector: `${labels.workflowRun}=${metadata.name}`, limit: 1 };
-      await poll("the deletion of Runs", async () => (await client.of(runs).list(selection)).items.length === 0);
-    });
-    const ref = { namespace, name: metadata.name };
-    const run = await until(client, workflowRuns, ref, (run) => condition(run) || hasEnded(run), 600_000);
-    if (hasEnded(run) && run.status?.phase !== "Succeeded")
-      throw new Error(`WorkflowRun "${metadata.name}" failed: ${JSON.stringify(run.status)}`);
-  }
-  if (background) await runUntil(hasStartedAllJobs, background);
-  return (await timed(() => Promise.all(workflows.map((jobs) => runUntil(hasEnded, jobs))))) / 1000;
+  if (background) await runSpec(target, specOf(background, runtime), cleanup, hasStartedAllJobs);
+  const runAll = () => Promise.all(workflows.map((jobs) => runSpec(target, specOf(jobs, runtime), cleanup)));
+  return (await timed(runAll)) / 1000;
 }

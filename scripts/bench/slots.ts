@@ -1,0 +1,89 @@
+/**
+ * `npm run bench -- slots` compares the rate of trivial steps on few slots with their rate on many slots. The cluster
+ * in KUBECONFIG needs the two-command installation. The jobs run on temporary copies of its Runtime `bash`.
+ */
+import { text } from "node:stream/consumers";
+import type { Command } from "commander";
+import type { Client } from "#kube/resource.ts";
+import { wholeNumber } from "../options.ts";
+import { componentOf } from "./context.ts";
+import { countCpu } from "./cpu.ts";
+import { readInstalledRuntime, type Target } from "./jobs/pools.ts";
+import { runSpec } from "./jobs/workflow-runs.ts";
+import { createPool } from "./pool.ts";
+import { connectTo } from "./setup.ts";
+import type { Table } from "./table.ts";
+
+interface Options {
+  readonly namespace: string;
+  readonly jobs: number;
+  readonly repeats: number;
+}
+
+const stepsPerJob = 10;
+const podCount = 2;
+const fewSlots = 4;
+const manySlots = 128;
+
+/** The API requests that are counted, as patterns for the labels of `apiserver_request_total`. */
+const countedRequests = {
+  "status writes": /resource="workflowruns".*subresource="status".*verb="PUT"/,
+  "workspace reads": /resource="persistentworkspaces".*verb="GET"/,
+};
+
+export const addOptions = (command: Command): Command =>
+  command
+    .requiredOption("-n, --namespace <name>", "the namespace in which scripts/install.sh has installed the Runtimes")
+    .option("--jobs <number>", `number of jobs, each with ${stepsPerJob} steps`, wholeNumber(1), 20)
+    .option("--repeats <number>", "number of rounds", wholeNumber(1), 3);
+
+export async function measure(table: Table, cleanup: AsyncDisposableStack, options: Options): Promise<void> {
+  if (!process.env.KUBECONFIG) throw new Error("The benchmark puts a cluster under load. Select it with KUBECONFIG.");
+  const target = { client: connectTo(cleanup).client, namespace: options.namespace };
+  const { image, spec } = await readInstalledRuntime(target, "bash");
+  for (const slots of [manySlots, fewSlots]) {
+    cleanup.use(await createPool({ ...target, image }, poolName(slots), slots / podCount, podCount, spec));
+    await measureRun(target, slots, fewSlots);
+  }
+
+  for (let round = 0; round < options.repeats; round++) {
+    const many = await measureRun(target, manySlots, options.jobs);
+    const few = await measureRun(target, fewSlots, options.jobs);
+    for (const [name, value] of few) {
+      table.add(`${fewSlots} slots against ${manySlots}, ${name}`, value, { floor: many.get(name) ?? 0 });
+    }
+  }
+}
+
+const poolName = (slots: number): string => `bench-${process.pid}-${slots}`;
+
+/** Runs one matrix, and returns its figures by name. */
+async function measureRun(target: Target, slots: number, jobCount: number): Promise<Map<string, number>> {
+  await using created = new AsyncDisposableStack();
+  const job = {
+    "runs-on": poolName(slots),
+    strategy: { matrix: { n: Array.from({ length: jobCount }, (_, n) => n) } },
+    steps: Array.from({ length: stepsPerJob }, (_, n) => ({ name: `step-${n}`, run: "true" })),
+  };
+  const steps = jobCount * stepsPerJob;
+
+  const before = await countRequests(target.client);
+  const cpu = countCpu(componentOf);
+  const start = performance.now();
+  await runSpec(target, { jobs: { job } }, created);
+  const figures = new Map([["steps/s", (1000 * steps) / (performance.now() - start)]]);
+
+  for (const [component, ms] of [...cpu()].sort()) figures.set(`CPU ms for a step, ${component}`, ms / steps);
+  for (const [name, count] of await countRequests(target.client))
+    figures.set(`${name} for a step`, (count - (before.get(name) ?? 0)) / steps);
+  return figures;
+}
+
+async function countRequests({ transport }: Client): Promise<Map<string, number>> {
+  const metrics = await transport.streamBytes?.({ method: "GET", path: "/metrics", accept: "text/plain" });
+  const lines = (metrics ? await text(metrics) : "").split("\n");
+  const counters = lines.filter((line) => line.startsWith("apiserver_request_total{"));
+  const total = (labels: RegExp) =>
+    counters.filter((line) => labels.test(line)).reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
+  return new Map(Object.entries(countedRequests).map(([name, labels]) => [name, total(labels)]));
+}
