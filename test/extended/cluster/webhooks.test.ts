@@ -29,7 +29,7 @@ import { PageShell, type PageStep, readTaskPage } from "#test/support/task-page.
 import { startAlertmanager, startGitea } from "#test/support/webhook-senders.ts";
 
 const polling = { timeout: 180_000, interval: 500 };
-const pageImage = "registry.example.com/platform/kruntimes-bash:0.4.0";
+const pageImage = "registry.example.com/platform/kruntimes-bash:0.5.0";
 const inlineJobs = { jobs: { a: { "runs-on": "bash", if: "false", steps: [{ run: "true" }] } } };
 
 const openShell = (env: Readonly<Record<string, string>> = {}) =>
