@@ -1,7 +1,9 @@
 /**
- * An operator's month in about an hour, on three nodes: an upgrade from 0.3.0, new settings, a rollout, drains,
- * restarts and a power failure, while schedules and webhooks keep starting runs. Only the retentions and the interval
- * of the sweep are shorter than their defaults.
+ * An operator's month in about an hour, on three nodes: an upgrade from 0.4.0, a switch to autoscaling, drains,
+ * restarts, an outage of the package index, a failed nightly run and a power failure, while schedules and webhooks keep
+ * starting runs. Only the retentions and the interval of the sweep are shorter than their defaults.
+ *
+ * For a shorter rehearsal with the same events, set KRT_MONTH_PERIOD_MINUTES (default 8) to 1.
  */
 import { randomUUID } from "node:crypto";
 import { expect, inject, test } from "vitest";
@@ -10,10 +12,12 @@ import { script } from "#test/cluster/setup.ts";
 import { adminClient, nodeAddress, testNamespace } from "#test/cluster/support.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 import { startLedger } from "#test/support/ledger.ts";
+import { runBurst, turnOnAutoscaling, waitForIdlePools } from "#test/support/month/autoscaling.ts";
 import { log, type MonthFixture, softPhase } from "#test/support/month/fixture.ts";
 import { pushReleases } from "#test/support/month/installation.ts";
 import { startLongJobs, startSavedJob } from "#test/support/month/long-jobs.ts";
 import { retryMatrix, startMatrix } from "#test/support/month/matrix.ts";
+import { continueNightlyRun } from "#test/support/month/nightly.ts";
 import {
   createPipelines,
   expectPipelinesRanOnce,
@@ -22,7 +26,12 @@ import {
   waitForScheduledRuns,
 } from "#test/support/month/pipelines.ts";
 import { survivePowerFailure } from "#test/support/month/power-failure.ts";
-import { deployProject, runProject, serveProjectPackages } from "#test/support/month/project.ts";
+import {
+  deployProject,
+  installProject,
+  runProjectWithoutIndex,
+  serveProjectPackages,
+} from "#test/support/month/project.ts";
 import { polling, RunHistory } from "#test/support/month/run-history.ts";
 import { expectSteadyUsage, runsPerPeriod, waitUntilEmpty } from "#test/support/month/usage.ts";
 import { startPostgres } from "#test/support/postgres.ts";
@@ -35,8 +44,11 @@ const firstValues = {
     controller: { artifactSweepInterval: "1m" },
   },
   runtimes: {
-    // The store's volume cannot move, and the first node never loses power.
-    artifacts: { included: { nodeSelector: { "kubernetes.io/hostname": "node1" } } },
+    artifacts: {
+      artifactRetention: "3m",
+      // The store's volume cannot move, and the first node never loses power.
+      included: { nodeSelector: { "kubernetes.io/hostname": "node1" } },
+    },
     runtimes: {
       // One Pod has enough slots for all long jobs and for the short runs.
       bash: { runs: 6 },
@@ -44,15 +56,6 @@ const firstValues = {
       python: { replicas: 1, image: { repository: `${inject("imagePrefix")}/kruntimes-python`, tag: "test" } },
       node: { enabled: false },
     },
-  },
-};
-
-/** The settings that an upgrade leaves off, and a change of a Runtime's template. */
-const laterValues = {
-  platform: { retention: { runsPerWorkflow: 10 } },
-  runtimes: {
-    artifacts: { artifactRetention: "3m" },
-    runtimes: { bash: { resources: { limits: { memory: "3Gi" } } } },
   },
 };
 
@@ -71,7 +74,7 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
   const kubectl = (command: string) => shell.run(`kubectl -n ${namespace} ${command}`);
   const install = await pushReleases(shell, namespace);
 
-  log("Installing 0.3.0 with an archive and a retention");
+  log("Installing 0.4.0 with an archive and a retention");
   await shell.run(`
     kubectl wait --for=delete namespace/kruntimes --timeout=5m
     kubectl create namespace kruntimes
@@ -96,17 +99,20 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
   log("Upgrading");
   await install("current");
   await waitForScheduledRuns(ledger, 1);
-  await softPhase("Finishing the jobs that 0.3.0 started", finishOldJobs);
-  if (finishSavedJob) await softPhase("Restoring the workspace that 0.3.0 saved", finishSavedJob);
+  await softPhase("Finishing the jobs that 0.4.0 started", finishOldJobs);
+  if (finishSavedJob) await softPhase("Restoring the workspace that 0.4.0 saved", finishSavedJob);
   await softPhase("Deploying and running the project", async () => {
     await deployProject(fixture, wheels);
-    await runProject(fixture, wheels, "project-first");
+    await installProject(fixture, wheels, "project-first");
   });
+
+  log("Stopping the package index for the rest of the month");
+  await wheels[Symbol.asyncDispose]();
 
   log("Starting the matrix and the long jobs");
   await startMatrix(fixture);
   const finishNewJobs = await startLongJobs(fixture, "across-maintenance", 100);
-  await softPhase("Turning on the new settings and changing a template", () => install("current", laterValues));
+  await softPhase("Turning on autoscaling, which replaces the Pods", () => turnOnAutoscaling(fixture));
   for (const node of nodeNames) {
     await softPhase(`Draining ${node}`, () => drainNode(node, "12m"));
     await kubectl("rollout status deployment/store-runtimes --timeout=5m");
@@ -122,25 +128,37 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
   expect.soft(history.status("across-maintenance")?.jobs?.busy?.moves).toBeDefined();
   await softPhase("Retrying the matrix", () => retryMatrix(fixture));
 
-  // The large files need one period to leave the store. The power failure adds little data, so it shares that period.
+  async function smallEvents() {
+    await Promise.all([
+      softPhase("Running a burst of jobs", () => runBurst(fixture)),
+      // These two phases share the shell.
+      softPhase("Continuing a failed nightly run with fixed code", () => continueNightlyRun(fixture)).then(() =>
+        softPhase("Running the project without its index", () => runProjectWithoutIndex(fixture, "project-outage")),
+      ),
+    ]);
+    return softPhase("Losing a node", () => survivePowerFailure(fixture));
+  }
+  // The large files need one period to leave the store. The other events add little data, so they share that period.
   const [lostWork] = await Promise.all([
-    softPhase("Losing a node", () => survivePowerFailure(fixture)),
+    smallEvents(),
     softPhase("Waiting for the sweeps", () => waitForScheduledRuns(ledger, runsPerPeriod)),
   ]);
   log("Leaving the installation alone");
   await expectSteadyUsage(fixture);
 
-  await softPhase("Running the project again, and deleting it", async () => {
-    await runProject(fixture, wheels, "project-last");
-    // The store keeps a source for as long as its Workflow exists.
-    await kubectl("delete kwf project");
-  });
+  await softPhase("Running the project after the sweeps", () => runProjectWithoutIndex(fixture, "project-last"));
+  // The store keeps a source for as long as its Workflow exists, and an installation until it is purged.
+  await kubectl("delete kwf project nightly --ignore-not-found");
+  await shell.run(`krt -n ${namespace} runtime purge-installations python`);
 
   log("Stopping the schedule and the webhook");
   const suspend = [{ op: "add", path: "/spec/on/schedule/0/suspend", value: true }];
   await kubectl(`patch kwf minutely --type=json -p '${JSON.stringify(suspend)}'`);
   const deliveries = await sender.stop();
-  await softPhase("Waiting until the namespace and the store are empty", () => waitUntilEmpty(namespace));
+  await Promise.all([
+    softPhase("Waiting until the namespace and the store are empty", () => waitUntilEmpty(namespace)),
+    softPhase("Waiting until the pools have returned to their minimum", () => waitForIdlePools(fixture)),
+  ]);
   expect.soft(history.unfinished(), "unfinished runs").toEqual([]);
   expect.soft(history.failed(), "failed runs").toEqual([]);
   expectPipelinesRanOnce(fixture, deliveries, lostWork);

@@ -14,7 +14,7 @@ export interface LostWork {
 }
 
 const name = "across-power-failure";
-/** A job goes to the emptiest Pod, so both Pods get some of these jobs. */
+/** A job goes to the emptiest Pod, so these jobs spread over the Pods that the burst has left. */
 const jobIds = ["a", "b", "c", "d"];
 
 export async function survivePowerFailure(fixture: MonthFixture): Promise<LostWork> {

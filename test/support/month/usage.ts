@@ -1,12 +1,15 @@
 /** Checks that the objects of a namespace and the files in its store do not accumulate. */
 import { expect } from "vitest";
 import { kubectl } from "#test/cluster/support.ts";
-import type { MonthFixture } from "./fixture.ts";
+import { log, type MonthFixture } from "./fixture.ts";
 import { waitForScheduledRuns } from "./pipelines.ts";
 import { polling } from "./run-history.ts";
 
-/** The number of scheduled runs in each period whose usage is compared. A period is longer than any data is kept. */
-export const runsPerPeriod = 8;
+/** A full period is longer than any data is kept. */
+const fullPeriod = 8;
+
+/** The number of scheduled runs in each period whose usage is compared. The schedule starts one run each minute. */
+export const runsPerPeriod = Number(process.env.KRT_MONTH_PERIOD_MINUTES ?? fullPeriod);
 
 const kinds = ["workflowruns", "runs", "persistentworkspaces", "controllerrevisions", "archivedworkflowruns"];
 
@@ -22,6 +25,7 @@ export async function expectSteadyUsage(fixture: MonthFixture): Promise<void> {
   const earlier = await meanUsage(fixture);
   const later = await meanUsage(fixture);
   console.table({ earlier, later });
+  if (runsPerPeriod < fullPeriod) return log("Not comparing the usage, because it cannot level off in a short period");
   for (const [key, value] of Object.entries(later)) {
     expect.soft(value, `${key} level off`).toBeLessThanOrEqual(1.15 * (earlier[key] ?? 0) + 2);
   }
