@@ -186,6 +186,11 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
   {
     page: "docs/operations/autoscaling.md",
     contains: "autoscaling.enabled=true",
-    reason: "it needs a release of the kruntimes-runtimes chart that was installed without autoscaling",
+    reason: "test/extended/cluster/month.test.ts runs this block",
+  },
+  {
+    page: "docs/reference/older-releases.md",
+    contains: "kubectl get workflows",
+    reason: "test/extended/cluster/upgrade-rollback.test.ts runs this block",
   },
 ];
