@@ -10,11 +10,9 @@ import {
   finished,
   installPlatform,
   platformNamespace,
-  platformValues,
   readyRuntime,
   release,
 } from "#test/cluster/platform.ts";
-import { script } from "#test/cluster/setup.ts";
 import {
   adminClient,
   apply,
@@ -27,9 +25,10 @@ import {
 } from "#test/cluster/support.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 import { startLedger } from "#test/support/ledger.ts";
-import { checkOutRelease, releases } from "#test/support/releases.ts";
+import { releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
 import { startQueuedJobs } from "#test/support/upgrade-queued-jobs.ts";
+import { installRelease } from "#test/support/upgrade-release.ts";
 import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
 import { expectSource, storeSource } from "#test/support/upgrade-source.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
@@ -39,16 +38,7 @@ const waiting = ["-n", platformNamespace, "--wait"];
 afterAll(() => installPlatform());
 
 describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule, hasDurableJobs, hasSources }) => {
-  beforeAll(async () => {
-    const checkout = await checkOutRelease(commit);
-    script("release-image.sh", checkout, commit);
-    await helm(["uninstall", release, ...waiting, "--ignore-not-found"]);
-    const values = ["--values", "-", "--set-string", `image.tag=${commit}`];
-    const input = JSON.stringify(await platformValues());
-    await helm(["install", release, `${checkout}/charts/kruntimes`, ...waiting, "--create-namespace", ...values], {
-      input,
-    });
-  });
+  beforeAll(async () => void (await installRelease(commit)));
 
   test.each([
     ["an upgrade", () => installPlatform()],
