@@ -26,7 +26,16 @@ import { findChildren, isCacheStale } from "./children/lookup.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children/names.ts";
 import { createGroups } from "./concurrency/groups.ts";
 import { moveEvents } from "./job/move-events.ts";
-import { debounceMs, idlesSlot, isRoutine, isWide } from "./pace.ts";
+import {
+  debounceMs,
+  idlesSlot,
+  isRoutine,
+  isWide,
+  type Load,
+  nextStepDelayMs,
+  routineDelayMs,
+  writeCostMs,
+} from "./pace.ts";
 import { inheritMetadata } from "./reuse/inherit.ts";
 import { withEarlierRun } from "./reuse/with-earlier-run.ts";
 import { advancing } from "./run/advance.ts";
@@ -47,15 +56,13 @@ export interface WorkflowSettings {
 }
 
 /** The in-memory state for a run. Losing it costs only a little time. */
-interface RunState {
+interface RunState extends Load {
   /** When child Runs were first seen, by UID. */
   firstSeenTimes: Map<string, number>;
   /** The children that the API server rejected, by name. */
   readonly rejections: Map<string, string>;
   /** When the run became wide, by the monotonic clock. Undefined if it was not wide after the last reconcile. */
   wideSince?: number | undefined;
-  /** The number of unfinished jobs that had a Pod in the last reconcile. */
-  placedJobs?: number;
 }
 
 /**
@@ -94,7 +101,7 @@ export function createWorkflowRunController(
         old?.status?.phase === "Running" &&
         next.status?.phase === "Running" &&
         old.metadata.generation === next.metadata.generation;
-      controller.enqueue(keyOf(next), { afterMs: isProgress ? debounceMs : 0 });
+      controller.enqueue(keyOf(next), { afterMs: isProgress ? routineDelayMs(states.get(next.metadata.uid)) : 0 });
       // A called run waits until the top-level run has listed its Git source.
       if (next.status?.gitSources && !next.status.commit && ownerOf(next))
         controller.enqueue(keyOf(family.rootOf(next)));
@@ -105,9 +112,12 @@ export function createWorkflowRunController(
   });
   informers.runs.onChange((old, next) => {
     const owner = ownerOf(next);
-    if (owner !== undefined && idlesSlot(next, states.get(owner.uid)?.placedJobs ?? 0))
-      controller.enqueue(`${next?.metadata.namespace}/${owner.name}`);
-    else wakeOwner(next ?? old, isRoutine(old, next));
+    const state = owner && states.get(owner.uid);
+    if (owner === undefined || !idlesSlot(next, state)) return wakeOwner(next ?? old, isRoutine(old, next));
+
+    const siblings = informers.runs.byIndex("ownerOfUnfinished", owner.uid);
+    const afterMs = nextStepDelayMs(state, siblings, clock.now());
+    controller.enqueue(`${next?.metadata.namespace}/${owner.name}`, { afterMs });
   });
   informers.batches.onChange((old, next) => wakeOwner(next ?? old));
   informers.workspaces.onChange((old, next) => wakeOwner(next ?? old));
@@ -135,10 +145,13 @@ export function createWorkflowRunController(
   function wakeOwner(child: KubeObject | undefined, canWait = false): void {
     const owner = ownerOf(child);
     if (owner === undefined) return;
-    const wide = states.get(owner.uid)?.wideSince !== undefined;
+    const state = states.get(owner.uid);
+    const wide = state?.wideSince !== undefined;
     // A step of a small run is about to start.
     if (canWait && !wide) throttle.noteSmallRun();
-    controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs: canWait || wide ? debounceMs : 0 });
+    const urgentDelayMs = wide ? debounceMs : 0;
+    const afterMs = canWait ? routineDelayMs(state) : urgentDelayMs;
+    controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs });
   }
 
   /** Records whether the run is wide and, if it is, returns the function that makes its requests. */
@@ -191,6 +204,7 @@ export function createWorkflowRunController(
         persist: async (observed, status) => {
           const run = await protect(deps, informers, observed.run, status);
           const reported = withKstatus("WorkflowRun", status, clock.now());
+          const writeStart = clock.monotonic();
           const written = await writeStatus(client, run, reported, {
             plan: planIn(observed.source),
             hasEarlierAgents: () =>
@@ -198,6 +212,8 @@ export function createWorkflowRunController(
                 .byIndex("namespace", run.metadata.namespace ?? "")
                 .some((pod) => agentVersionOf(pod) < agentVersions.jobDetails),
           });
+          const state = states.get(run.metadata.uid);
+          if (state !== undefined) state.writeMs = writeCostMs(status, clock.monotonic() - writeStart);
           informers.workflowRuns.noteWrite(written, run.metadata.resourceVersion);
           const end = workflowEnd(run.status, status);
           for (const event of [gatesWait(run.status, status), ...moveEvents(run.status, status), end]) {
