@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- slots` compares the rate of trivial steps on few slots with their rate on many slots. The cluster
- * in KUBECONFIG needs the two-command installation. The jobs run on temporary copies of its Runtime `bash`.
+ * in KUBECONFIG needs the two-command installation. The jobs run on its Runtime `bash`, and on temporary copies.
  */
 import { text } from "node:stream/consumers";
 import type { Command } from "commander";
@@ -18,9 +18,11 @@ interface Options {
   readonly namespace: string;
   readonly jobs: number;
   readonly repeats: number;
+  readonly fixed: boolean;
 }
 
 const stepsPerJob = 10;
+const warmUpJobs = 20;
 const podCount = 2;
 const fewSlots = 4;
 const manySlots = 128;
@@ -35,33 +37,39 @@ export const addOptions = (command: Command): Command =>
   command
     .requiredOption("-n, --namespace <name>", "the namespace in which scripts/install.sh has installed the Runtimes")
     .option("--jobs <number>", `number of jobs, each with ${stepsPerJob} steps`, wholeNumber(1), 20)
-    .option("--repeats <number>", "number of rounds", wholeNumber(1), 3);
+    .option("--repeats <number>", "number of rounds", wholeNumber(1), 3)
+    .option("--no-fixed", `do not measure ${fewSlots} fixed slots`);
 
 export async function measure(table: Table, cleanup: AsyncDisposableStack, options: Options): Promise<void> {
   if (!process.env.KUBECONFIG) throw new Error("The benchmark puts a cluster under load. Select it with KUBECONFIG.");
   const target = { client: connectTo(cleanup).client, namespace: options.namespace };
   const { image, spec } = await readInstalledRuntime(target, "bash");
-  for (const slots of [manySlots, fewSlots]) {
-    cleanup.use(await createPool({ ...target, image }, poolName(slots), slots / podCount, podCount, spec));
-    await measureRun(target, slots, fewSlots);
-  }
+  const startPool = async (slots: number): Promise<string> => {
+    const name = `bench-${process.pid}-${slots}`;
+    cleanup.use(await createPool({ ...target, image }, name, slots / podCount, podCount, spec));
+    return name;
+  };
+  const baseline = await startPool(manySlots);
+  const pools = new Map([["the installed Runtime", "bash"]]);
+  if (options.fixed) pools.set(`${fewSlots} fixed slots`, await startPool(fewSlots));
+
+  // The first run loads code, and makes an autoscaled pool busy.
+  for (const runtime of [...pools.values(), baseline]) await measureRun(target, runtime, warmUpJobs);
 
   for (let round = 0; round < options.repeats; round++) {
-    const many = await measureRun(target, manySlots, options.jobs);
-    const few = await measureRun(target, fewSlots, options.jobs);
-    for (const [name, value] of few) {
-      table.add(`${fewSlots} slots against ${manySlots}, ${name}`, value, { floor: many.get(name) ?? 0 });
+    const floors = await measureRun(target, baseline, options.jobs);
+    for (const [title, runtime] of pools) {
+      for (const [name, value] of await measureRun(target, runtime, options.jobs))
+        table.add(`${title} against ${manySlots} slots, ${name}`, value, { floor: floors.get(name) ?? 0 });
     }
   }
 }
 
-const poolName = (slots: number): string => `bench-${process.pid}-${slots}`;
-
 /** Runs one matrix, and returns its figures by name. */
-async function measureRun(target: Target, slots: number, jobCount: number): Promise<Map<string, number>> {
+async function measureRun(target: Target, runtime: string, jobCount: number): Promise<Map<string, number>> {
   await using created = new AsyncDisposableStack();
   const job = {
-    "runs-on": poolName(slots),
+    "runs-on": runtime,
     strategy: { matrix: { n: Array.from({ length: jobCount }, (_, n) => n) } },
     steps: Array.from({ length: stepsPerJob }, (_, n) => ({ name: `step-${n}`, run: "true" })),
   };
