@@ -74,10 +74,10 @@ export interface Lookups {
 }
 
 /**
- * The timeout of one lookup, in milliseconds. Together with an access review, a decision takes at most
- * 4.5 s. The API server waits 5 s, so the webhook can still return its own error, which names the slow request.
+ * The timeout of one lookup, in milliseconds. Together with a following access review or lookup, a decision takes at
+ * most 3.5 s. The API server waits 5 s, so the webhook can still return its own error, which names the slow request.
  */
-export const lookupTimeoutMs = 2500;
+export const lookupTimeoutMs = 1500;
 
 /** Requests only an object's metadata (meta.k8s.io/v1). */
 const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1";
