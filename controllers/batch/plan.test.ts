@@ -3,7 +3,7 @@ import { sharedCoresAnnotation } from "#api/batches/children.ts";
 import { readLedger } from "#api/batches/ledger.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { makeRuntime } from "../scheduler/testing/builders.ts";
-import { assignChunks, parallelismOf } from "./plan.ts";
+import { assignChunks, firstChunksOf, parallelismOf } from "./plan.ts";
 
 const now = Date.parse("2026-07-06T12:00:00Z");
 
@@ -25,9 +25,8 @@ test.each([
   ["slow commands use every slot", { cores: "2", itemMicroseconds: 50_000 }, 32],
   ["a large Batch waits for its first report", { cores: "2" }, 4],
   ["a large Batch stops waiting if no item finishes", { cores: "2", elapsedMs: 1500 }, 32],
-  ["a small Batch waits too", { cores: "2", spec: { completions: 100 } }, 4],
-  ["a handler waits too", { cores: "2", spec: { handler: "main.handle" } }, 4],
-  ["a handler then uses every slot", { cores: "2", spec: { handler: "main.handle" }, itemMicroseconds: 3000 }, 32],
+  ["a small Batch is divided among all slots", { cores: "2", spec: { completions: 100 } }, 32],
+  ["a handler uses every slot", { cores: "2", spec: { handler: "main.handle" } }, 32],
   ["an explicit parallelism applies", { cores: "2", spec: { parallelism: 20 } }, 20],
   ["an invalid annotation sets no limit", { cores: "two" }, 32],
 ])("when Pods share their cores, %s", (_, overrides, expected) => {
@@ -42,6 +41,34 @@ test.each([
   expect(
     parallelismOf({ runtime: "bash", completions: 20_000, ...spec }, runtime, ledger, (ms) => elapsedMs >= ms),
   ).toBe(expected);
+});
+
+test.each([
+  ["waits for its first report", {}, 4],
+  ["stops waiting after a report", { itemMicroseconds: 3000 }, undefined],
+  ["stops waiting if no item finishes", { elapsedMs: 1500 }, undefined],
+  ["does not wait if it sets the parallelism", { spec: { parallelism: 20 } }, undefined],
+  ["does not wait if the Pods have separate cores", { annotations: {} }, undefined],
+])("before it needs more Pods on shared cores, a Batch %s", (_, overrides, expected) => {
+  const defaults = { elapsedMs: 0, spec: {}, annotations: { [sharedCoresAnnotation]: "2" } };
+  const { elapsedMs, spec, annotations, ...measured } = { ...defaults, ...overrides };
+  const base = makeRuntime("bash");
+  const runtime = {
+    ...base,
+    metadata: { ...base.metadata, annotations },
+    spec: { ...base.spec, capacity: { resources: { runs: 4 } } },
+  };
+  const batch = { runtime: "bash", completions: 100, handler: "main.handle", ...spec };
+  const ledger = { ...readLedger(undefined, 100), ...measured };
+  expect(firstChunksOf(batch, runtime, ledger, (ms) => elapsedMs >= ms)).toBe(expected);
+});
+
+test("chunks that start before the others leave them their share of the items", () => {
+  const ledger = assignChunks(readLedger(undefined, 320), 32, 0, reconcileTime(now), { maxChunks: 2 });
+  expect(ledger.chunks.map(({ indexes }) => indexes)).toEqual([
+    [0, 10],
+    [10, 20],
+  ]);
 });
 
 test.each([

@@ -4,7 +4,7 @@
  * time slice ends.
  */
 
-import { sharedCoresAnnotation } from "#api/batches/children.ts";
+import { completionsOf, sharedCoresAnnotation } from "#api/batches/children.ts";
 import { type Chunk, type Ledger, unfinishedOf } from "#api/batches/ledger.ts";
 import { maxChunkItems, maxParallelism } from "#api/batches/limits.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
@@ -51,14 +51,37 @@ export function parallelismOf(
   ledger: Ledger,
   hasRunFor: (ms: number) => boolean,
 ): number {
+  const slots = slotsPerPod(spec, runtime) * usablePods(runtime, hasRunFor);
+  const limit = coreLimit(spec, runtime);
+  const isLimited = limit !== undefined && hasShortCommands(spec, ledger, hasRunFor);
+  return spec.parallelism ?? clamp(isLimited ? Math.min(limit, slots) : slots, 1, maxParallelism);
+}
+
+/**
+ * Returns how many chunks can be active until the first report shows whether more Pods would help. The chunks keep
+ * their size, so slow items remain for the later chunks.
+ */
+export function firstChunksOf(
+  spec: BatchSpec,
+  runtime: Runtime,
+  { itemMicroseconds }: Ledger,
+  hasRunFor: (ms: number) => boolean,
+): number | undefined {
+  const limit = coreLimit(spec, runtime);
+  if (limit === undefined || spec.parallelism !== undefined || itemMicroseconds !== undefined) return undefined;
+  return hasRunFor(firstReportMs) ? undefined : limit;
+}
+
+/** A larger Pod fits one chunk. */
+function slotsPerPod(spec: BatchSpec, runtime: Runtime): number {
   const sizing = sizingOf(runtime.spec);
-  // A larger Pod fits one chunk.
-  const podSlots = sizeFor(requestsOf(spec) ?? {}, sizing) === templateSize ? (sizing.capacity.runs ?? 1) : 1;
-  const slots = podSlots * usablePods(runtime, hasRunFor);
+  return sizeFor(requestsOf(spec) ?? {}, sizing) === templateSize ? (sizing.capacity.runs ?? 1) : 1;
+}
+
+/** If Pods share their cores, more chunks than this would only take CPU time from short items. */
+function coreLimit(spec: BatchSpec, runtime: Runtime): number | undefined {
   const cores = Number(runtime.metadata.annotations?.[sharedCoresAnnotation]);
-  // Starting more Pods on the same cores would only take CPU time from the items.
-  const isLimited = Number.isInteger(cores) && hasShortItems(spec, ledger, hasRunFor);
-  return spec.parallelism ?? clamp(isLimited ? clamp(cores, podSlots, slots) : slots, 1, maxParallelism);
+  return Number.isInteger(cores) ? Math.max(cores, slotsPerPod(spec, runtime)) : undefined;
 }
 
 /**
@@ -73,10 +96,11 @@ function usablePods({ spec, status }: Runtime, hasRunFor: (ms: number) => boolea
   return clamp((status?.readyReplicas ?? 0) + added, 1, maxPods);
 }
 
-/** Until the first report, items are assumed to be short. A fast call of a handler can still be waiting for I/O. */
-function hasShortItems(spec: BatchSpec, { itemMicroseconds }: Ledger, hasRunFor: (ms: number) => boolean): boolean {
-  if (itemMicroseconds === undefined) return !hasRunFor(firstReportMs);
-  return spec.handler === undefined && itemMicroseconds < shortCommandMicroseconds;
+/** Until the first report, the commands of a large Batch are assumed to be short. */
+function hasShortCommands(spec: BatchSpec, { itemMicroseconds }: Ledger, hasRunFor: (ms: number) => boolean): boolean {
+  if (spec.handler !== undefined) return false;
+  if (itemMicroseconds !== undefined) return itemMicroseconds < shortCommandMicroseconds;
+  return completionsOf(spec) > firstChunkItems && !hasRunFor(firstReportMs);
 }
 
 export function timeSliceMs({ startupMs = 0 }: Ledger, elapsedMs: number): number {
@@ -122,7 +146,7 @@ export function assignChunks(
   const size = Math.min(maxSize, chunkSize(ledger, parallelism, elapsedMs));
   const added: Chunk[] = [];
   const isProbe = nextChunk === 0 && parallelism > 1 && sizeOf(pending) <= firstChunkItems;
-  while (chunks.length + added.length < (isProbe ? 1 : maxChunks) && pending.length > 0) {
+  while (chunks.length + added.length < (isProbe ? 1 : Math.min(maxChunks, parallelism)) && pending.length > 0) {
     const indexes = lowest(pending, size);
     pending = subtract(pending, indexes);
     added.push({ number: nextChunk++, indexes, ...(failures !== undefined && { failures }) });

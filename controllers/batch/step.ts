@@ -24,7 +24,7 @@ import { account, reopen } from "./account.ts";
 import { buildChunk, type NewChunk } from "./chunk-run.ts";
 import { batchObservers } from "./observe.ts";
 import type { ObservedState } from "./observed-state.ts";
-import { assignChunks, assignStoreWork, parallelismOf, storeWorkOf, timeSliceMs } from "./plan.ts";
+import { assignChunks, assignStoreWork, firstChunksOf, parallelismOf, storeWorkOf, timeSliceMs } from "./plan.ts";
 import { chooseStore, resultsKept } from "./result-store.ts";
 
 export type Effect =
@@ -62,7 +62,7 @@ export function step(found: ObservedState, time: ReconcileTimer): Decision<Batch
     const storeWork = storeWorkOf(batch.spec, before);
     const maxSize = hasItemDirectories(batch.spec) ? maxChunkDirectories : undefined;
     // Two chunks that fetch a branch could get different commits.
-    const maxChunks = isMovable(batch.spec.source) ? 1 : undefined;
+    const maxChunks = isMovable(batch.spec.source) ? 1 : firstChunksOf(batch.spec, runtime, before, hasRunFor);
     const parallelism = parallelismOf(batch.spec, runtime, before, hasRunFor);
     ledger = storeWork
       ? assignStoreWork(before, time)
