@@ -116,7 +116,8 @@ export function createWorkflowRunController(
     if (owner === undefined || !idlesSlot(next, state)) return wakeOwner(next ?? old, isRoutine(old, next));
 
     const siblings = informers.runs.byIndex("ownerOfUnfinished", owner.uid);
-    const afterMs = nextStepDelayMs(state, siblings, clock.now());
+    // A failure can cancel other jobs, so it does not wait.
+    const afterMs = next?.status?.phase === "Succeeded" ? nextStepDelayMs(state, siblings, clock.now()) : 0;
     controller.enqueue(`${next?.metadata.namespace}/${owner.name}`, { afterMs });
   });
   informers.batches.onChange((old, next) => wakeOwner(next ?? old));

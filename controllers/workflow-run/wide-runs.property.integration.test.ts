@@ -66,6 +66,12 @@ test("a next step waits for other steps for no longer than four status writes", 
   expect(writes.count).toBe(1);
 });
 
+test("a failure does not wait for other steps", async () => {
+  const { fixture, writes } = await startSlowRun(8);
+  await fixture.finish("ci", "own", "one", "Failed");
+  expect(writes.count).toBe(1);
+});
+
 test("a next step does not wait in a run with fewer jobs", async () => {
   const { fixture, writes } = await startSlowRun(7);
   await fixture.finish("ci", "own", "one");
