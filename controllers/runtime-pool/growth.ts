@@ -14,6 +14,10 @@ const burstIntervalMs = 30_000;
 /** A Run that has lasted about as long as the start of a Pod is worth a new Pod. */
 const longRunMs = 5000;
 
+/** This many slots finish more brief Runs in a second than Kubernetes creates Pods, so the API server limits them. */
+const enoughBriefSlots = 24;
+const briefRunMs = 1000;
+
 /** Returns how many replicas may be added now. */
 export function allowedGrowth(current: ObservedScaling["current"], { hasPassed }: ReconcileTime): number {
   if (current === undefined) return burstPods;
@@ -22,6 +26,11 @@ export function allowedGrowth(current: ObservedScaling["current"], { hasPassed }
   const starts = pods.flatMap(({ startTimes = [] }) => startTimes);
   const longRuns = starts.filter((start) => hasPassed(start + longRunMs));
   if (2 * longRuns.length > starts.length) return Number.POSITIVE_INFINITY;
+
+  // A job also uses its slot between two steps.
+  const usedSlots = pods.reduce((sum, { runs, booked = [] }) => sum + runs.length + booked.length, 0);
+  const lastingSlots = starts.filter((start) => hasPassed(start + briefRunMs)).length;
+  if (usedSlots - lastingSlots >= enoughBriefSlots && 4 * lastingSlots < usedSlots) return 0;
 
   const older = pods.filter(({ pod }) => hasPassed((parseTime(pod.metadata.creationTimestamp) ?? 0) + burstIntervalMs));
   const recent = (current.set.spec.replicas ?? 1) - older.length;
