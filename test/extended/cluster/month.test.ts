@@ -129,13 +129,10 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
   await softPhase("Retrying the matrix", () => retryMatrix(fixture));
 
   async function smallEvents() {
-    await Promise.all([
-      softPhase("Running a burst of jobs", () => runBurst(fixture)),
-      // These two phases share the shell.
-      softPhase("Continuing a failed nightly run with fixed code", () => continueNightlyRun(fixture)).then(() =>
-        softPhase("Running the project without its index", () => runProjectWithoutIndex(fixture, "project-outage")),
-      ),
-    ]);
+    await softPhase("Continuing a failed nightly run with fixed code", () => continueNightlyRun(fixture));
+    await softPhase("Running the project without its index", () => runProjectWithoutIndex(fixture, "project-outage"));
+    // The power failure needs the Pods of the burst on several nodes, before they have been idle for long.
+    await softPhase("Running a burst of jobs", () => runBurst(fixture));
     return softPhase("Losing a node", () => survivePowerFailure(fixture));
   }
   // The large files need one period to leave the store. The other events add little data, so they share that period.

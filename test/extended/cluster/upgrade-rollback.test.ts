@@ -153,7 +153,7 @@ async function rollBack(fixture: Fixture, commit: string): Promise<void> {
   await runFromPage(fixture, upgrades, "helm rollback kruntimes", { ...platform, REVISION: "1" });
   await waitForAgents(fixture, commit);
 
-  // The earlier controller knows no sizes, and must still remove the ReplicaSet of the larger Pod.
+  // The ReplicaSet of the larger Pod must not outlast the rollback.
   const replicaSets = ["get", "replicasets", "-n", namespace, "--selector", `${labels.runtime}=bash`, "--output=name"];
   await expect.poll(() => kubectl(replicaSets), polling).toMatch(/^\S+\n$/);
 }
@@ -199,7 +199,7 @@ async function runWorkflow({ client, namespace, shell }: Fixture, name: string, 
 /** Waits until all Pods of the Runtime use the platform image with this tag. */
 async function waitForAgents({ client, namespace }: Fixture, tag: string): Promise<void> {
   async function agentImages(): Promise<unknown[]> {
-    const containers = (await podsOf(client, namespace, "bash")).flatMap(({ spec }) => spec.containers);
+    const containers = (await podsOf(client, namespace, "bash")).flatMap(({ spec }) => spec.initContainers ?? []);
     return [...new Set(containers.map(({ image }) => image).filter((image) => image?.includes("/kruntimes:")))];
   }
   await expect.poll(agentImages, polling).toEqual([`${inject("imagePrefix")}/kruntimes:${tag}`]);
