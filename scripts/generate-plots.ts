@@ -1,4 +1,4 @@
-/** Draws the plots of the performance pages from their tables, so that each figure is stated only once. */
+/** Draws the plots of the performance page from its tables, so that each figure is stated only once. */
 import { readFileSync } from "node:fs";
 import { anchor } from "./markdown.ts";
 
@@ -12,32 +12,10 @@ export interface Plot {
   readonly columns: readonly string[];
 }
 
-const pages = ["docs/operations/performance.md", "docs/reference/benchmarks.md"];
-
-const time = { title: "Time (shorter is better)", unit: "ms" };
-const share = { title: "Throughput against the baseline (longer is better)", unit: "%" };
-const both = ["Result", "Baseline"];
+const pagePath = "docs/operations/performance.md";
 
 const plots: readonly Plot[] = [
-  { heading: "Runs", ...time, columns: ["Result"] },
-  { heading: "Workflow steps", ...time, columns: both },
-  {
-    heading: "CPU and memory",
-    title: "CPU time per Run (shorter is better)",
-    unit: "ms",
-    columns: ["CPU time per Run"],
-  },
-  { heading: "Logs", title: "Throughput by line length (longer is better)", unit: "MB/s", columns: both },
-  { heading: "Artifacts", ...share, columns: ["Against the baseline"] },
-  { heading: "Sessions", ...time, columns: both },
-  { heading: "Batches", ...share, columns: ["Against the baseline"] },
-  {
-    heading: "Steps of GitHub workflows",
-    title: "Added time (shorter is better)",
-    unit: "ms",
-    columns: ["Added time, p50"],
-  },
-  { heading: "krt", ...time, columns: both },
+  { heading: "Argo Workflows", title: "Time (shorter is better)", unit: "s", columns: ["kruntimes", "Argo"] },
 ];
 
 const series = [
@@ -112,7 +90,7 @@ ${shapes.join("\n")}
 }
 
 export function renderPlots(): Map<string, string> {
-  const markdown = pages.map((path) => readFileSync(new URL(`../${path}`, import.meta.url), "utf8")).join("\n");
+  const markdown = readFileSync(new URL(`../${pagePath}`, import.meta.url), "utf8");
   return new Map(
     plots.map((plot) => [`docs/operations/plots/${anchor(plot.heading).slice(1)}.svg`, drawPlot(markdown, plot)]),
   );

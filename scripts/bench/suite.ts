@@ -1,5 +1,5 @@
 /**
- * `npm run bench` prints the figures of docs/operations/performance.md as one table, each next to its budget and a
+ * `npm run bench` prints the parts that docs/reference/benchmarks.md lists as one table, each next to its budget and a
  * baseline measured at about the same time.
  */
 import { execFile } from "node:child_process";

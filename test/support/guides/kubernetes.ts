@@ -180,7 +180,7 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
   { page: "docs/reference/krt.md", contains: "docker run", reason: "it needs Docker" },
   { page: "docs/operations/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
   { page: "docs/operations/managed-clusters.md", contains: "oc adm policy", reason: "it needs OpenShift" },
-  { page: "docs/operations/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },
+  { page: "docs/reference/benchmarks.md", contains: "--only runs", reason: "the benchmarks need an idle machine" },
   { page: "docs/reference/benchmarks.md", contains: "bench-cluster.sh", reason: "the benchmarks need an idle machine" },
   { page: "docs/operations/backup.md", contains: "etcdutl", reason: "it would replace the etcd of the test cluster" },
   {
