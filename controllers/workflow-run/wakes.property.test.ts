@@ -111,7 +111,7 @@ test("a run with 8 running jobs collects changes, except for a slot that would s
   forAll(fc.tuple(oneOf(7, 8, 15, 16), oneOf("Running", "Succeeded"), usually), 60, ([jobs, phase, keepsSlot]) => {
     const metadata = named("step", keepsSlot ? { annotations: { [annotations.handoffSeconds]: "30" } } : {});
     expect(isWide(jobs)).toBe(jobs > 7);
-    expect(idlesSlot({ metadata, spec: { runtime: "bash" }, status: { phase } }, jobs)).toBe(
+    expect(idlesSlot({ metadata, spec: { runtime: "bash" }, status: { phase } }, { placedJobs: jobs })).toBe(
       jobs < 16 && phase === "Succeeded" && keepsSlot,
     );
   }));

@@ -74,8 +74,9 @@ test("a wide run opens only a few watches for its new Runs, and still shows ever
 });
 
 test("only the first step of a job and its longer steps open a watch", async () => {
-  const stream = vi.fn(context.client.transport.stream);
-  const client = createClient({ ...context.client.transport, stream });
+  const transport = { ...context.client.transport };
+  const stream = vi.spyOn(transport, "stream");
+  const client = createClient(transport);
   const printed: string[] = [];
   const streams = new StepStreams(async ({ path }) => void printed.push(path.join("/")), { ...context, client });
   await fixture.run("chain", { a: job(["one", "two", "three"]) });
