@@ -3,10 +3,13 @@ import { httpTransport } from "#kube/http-transport.ts";
 import { serveBuffering } from "#process/buffering-server.ts";
 import type { CertificateUse } from "#process/certificate-expiry.ts";
 import { servingComponent } from "#process/serving-component.ts";
+import { prepareSnapshotSchema } from "#workflows/templates/snapshot.ts";
 import { parseFlags } from "./flags.ts";
 import { createHandler } from "./handler.ts";
 import { liveLookups } from "./lookups.ts";
 import { addReviewRoutes } from "./routes.ts";
+import { prepareSubmittedSchema } from "./submitted-workflows.ts";
+import { prepareTrialSchemas } from "./trial.ts";
 
 /** An API server sends an object of at most 3 MiB and, for an update, the old object as well. */
 const maxBodyBytes = 8 * 1024 * 1024;
@@ -35,6 +38,11 @@ export async function main(args: readonly string[]): Promise<void> {
   const { ports, access } = component;
   const { clock, logger } = ports;
   const client = createClient(httpTransport({ ...access, ...ports, userAgent: "kruntimes-webhook" }));
+
+  // Compiling a schema blocks the process. On a busy node, the reviews that waited for it would time out.
+  prepareSnapshotSchema();
+  prepareTrialSchemas();
+  prepareSubmittedSchema();
 
   const deps = { lookups: liveLookups(() => client, clock), controller: flags.controller };
   const handler = createHandler({ ...deps, clock, logger });

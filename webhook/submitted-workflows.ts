@@ -14,14 +14,23 @@ import type { Lookups } from "./lookups.ts";
 
 const pathOf = (name: string) => fieldPath("spec", "github", "workflows", name);
 
-let validate: ValidateFunction | undefined;
+let compiled: ValidateFunction | undefined;
+
+function validator(): ValidateFunction {
+  compiled ??= new Ajv({ strict: false, validateFormats: false }).compile({
+    ...WorkflowSpec,
+    required: ["jobs", "github"],
+  });
+  return compiled;
+}
+
+export function prepareSubmittedSchema(): void {
+  validator()({});
+}
 
 export function submittedSchemaErrors({ spec }: WorkflowRun): FieldError[] {
   return Object.entries(spec.github?.workflows ?? {}).flatMap(([name, definition]) => {
-    validate ??= new Ajv({ strict: false, validateFormats: false }).compile({
-      ...WorkflowSpec,
-      required: ["jobs", "github"],
-    });
+    const validate = validator();
     if (validate(definition)) return [];
     const { instancePath = "", message } = validate.errors?.[0] ?? {};
     const problem = `spec${instancePath.replaceAll("/", ".")} ${message}`;

@@ -19,6 +19,16 @@ import { warningText } from "./verdict.ts";
 
 let ajv: Ajv | undefined;
 
+/** Ajv compiles each schema once. */
+function schemaErrors(schema: object, spec: unknown): ErrorObject[] {
+  ajv ??= new Ajv({ strict: false, validateFormats: false });
+  return ajv.validate(schema, spec) ? [] : (ajv.errors ?? []);
+}
+
+export function prepareTrialSchemas(): void {
+  for (const { spec } of [kinds.Workflow, kinds.Action]) schemaErrors(spec, {});
+}
+
 export async function trialErrors(run: WorkflowRun, lookups: Lookups): Promise<FieldError[]> {
   const errors: FieldError[] = [];
   for (const definition of trialDefinitions(run.spec)) {
@@ -50,9 +60,8 @@ async function definitionErrors(
     unknown.push(invalid(fieldPath("spec", ...path), "unknown field", "Remove it, or correct its name.")),
   );
   if (unknown.length > 0) return unknown;
-  // Ajv compiles each schema once.
-  ajv ??= new Ajv({ strict: false, validateFormats: false });
-  if (!ajv.validate(schema, spec)) return (ajv.errors ?? []).slice(0, 1).map(schemaError);
+  const [violation] = schemaErrors(schema, spec);
+  if (violation !== undefined) return [schemaError(violation)];
   const object = { metadata: { ...run.metadata, name }, spec };
   const errors = validateCreate(kind, object);
   if (errors.length > 0) return errors;

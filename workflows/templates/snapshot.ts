@@ -129,6 +129,11 @@ function validator(): ValidateFunction {
   return compiled;
 }
 
+/** Does the slow work of the first {@link readSnapshot} in advance. */
+export function prepareSnapshotSchema(): void {
+  isSnapshot({});
+}
+
 function frozen(spec: object): object {
   return {
     type: "object",
