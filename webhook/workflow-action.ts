@@ -38,7 +38,7 @@ export const checkWorkflowAction: Check<WorkflowAction> = async (request, { look
   try {
     live = await liveTarget(request, lookups);
   } catch (error) {
-    // If the run decides about a permission, the denial tells the client to try again.
+    // A user who may lack the permission gets a denial that clients retry. For other users, the failurePolicy applies.
     const verdict = await checkRunPermissionIf(request, lookups, () => Promise.reject(error));
     if (verdict.kind === "admitted") throw error;
     return verdict;

@@ -14,7 +14,7 @@ const burstIntervalMs = 30_000;
 /** A Run that has lasted about as long as the start of a Pod is worth a new Pod. */
 const longRunMs = 5000;
 
-/** This many slots finish more brief Runs in a second than Kubernetes creates Pods, so the API server limits them. */
+/** If this many slots have only brief Runs, the API server limits their rate, and more Pods would not help. */
 const enoughBriefSlots = 24;
 const briefRunMs = 1000;
 

@@ -28,7 +28,7 @@ const maxDelayMs = 1000;
 export interface Load {
   /** The number of unfinished jobs that had a Pod. */
   placedJobs?: number;
-  /** The time that one status write fewer would save. */
+  /** The duration of the last status write, or 0 if the run has only a few jobs. */
   writeMs?: number;
 }
 
