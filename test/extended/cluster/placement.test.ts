@@ -1,6 +1,6 @@
 /**
- * Places jobs that take time, memory and disk space, on three nodes with the two-command installation. Jobs report to a
- * ledger and wait for the test, so no result depends on the speed of the machine.
+ * Places jobs that take time, memory and disk space, on three nodes with the two-command installation and fixed pools.
+ * Jobs report to a ledger and wait for the test, so no result depends on the speed of the machine.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
@@ -21,7 +21,7 @@ const poolOf = (replicas: number) => ({
   resources: { requests: { cpu: "100m", memory: "512Mi" }, limits: { memory: "4Gi" } },
   workspace: { emptyDir: { sizeLimit: "5Gi" } },
 });
-const pools = { "one-pod": poolOf(1), bash: { replicas: 2 }, "four-pods": poolOf(4) };
+const pools = { "one-pod": poolOf(1), bash: { replicas: 2, runs: 2 }, "four-pods": poolOf(4) };
 
 let client: Client;
 let ledger: Ledger;
@@ -106,7 +106,7 @@ describe.runIf(ownCluster)("on the two-command installation", () => {
     client = adminClient();
     ledger = await startLedger(await nodeAddress());
     const runtimes = { ...pools, python: { enabled: false }, node: { enabled: false } };
-    namespace = await install("placement", { runtimes: { runtimes } });
+    namespace = await install("placement", { runtimes: { autoscaling: { enabled: false }, runtimes } });
     for (const [name, { replicas }] of Object.entries(pools)) await readyPods(client, namespace, name, replicas);
   });
 

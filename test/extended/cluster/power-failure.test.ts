@@ -118,7 +118,10 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 900_000
     const included = { nodeSelector: { "kubernetes.io/hostname": "node1" } };
     // The test cluster has no image for Node.js.
     const node = { image: { repository: "kruntimes/bash" }, interpreter: "bash", affinity: preferNode2 };
-    namespace = await install("power-failure", { runtimes: { artifacts: { included }, runtimes: { node } } });
+    // The tests count the nodes of each pool, so the workflows that wait for the recovery must not add Pods.
+    const runtimes = { bash: { replicas: 2 }, python: { replicas: 2 }, node: { ...node, replicas: 1 } };
+    const values = { artifacts: { included }, autoscaling: { enabled: false }, runtimes };
+    namespace = await install("power-failure", { runtimes: values });
   });
   afterAll(() => uninstall());
 
