@@ -91,7 +91,7 @@ export const equivalents: readonly Equivalent[] = [
   },
   {
     file: "controllers/workflow-run/actions/gates.ts",
-    line: 'if (work === undefined || phase !== "Suspended") continue;',
+    line: 'if (work === undefined || status?.phase !== "Suspended") continue;',
     replacements: ["false"],
     why: forTypes,
   },

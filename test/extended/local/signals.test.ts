@@ -91,6 +91,7 @@ const usingTheCluster = [
   ...["workflow usage a", "workflow exec a true", "workflow list-archived", "workflow delete-archived a"],
   ...["function deploy greet.py", "function call a"],
   ...["function scale a --replicas 2", "function history a", "function rollback a"],
+  ...["runtime refresh-installations a", "runtime purge-installations a"],
   ...["artifact list a", "artifact download a b", "artifact delete a", "explain run a", "doctor", "version"],
 ];
 

@@ -28,7 +28,7 @@ export const commandLine: readonly BlockTest[] = [
   { page: "docs/concepts/batches.md", contains: "--name tens", output: '10\n50\n{"index":4,...\nBatch tens deleted' },
   { page: "docs/getting-started/sdks.md", contains: "submitWorkflow", script: program, output: "Deploy?\nSucceeded" },
   { page: "docs/operations/troubleshooting.md", contains: "krt local up" },
-  { page: "docs/reference/krt.md", contains: "krt local up", output: "hello" },
+  { page: "docs/reference/krt.md", contains: "echo hello", output: "hello" },
   { page: "docs/reference/krt.md", contains: "the second -n", replace: { "my-team": "default" }, output: "1:root:..." },
   {
     page: "docs/getting-started/local-cluster.md",
