@@ -151,7 +151,8 @@ describe.runIf(ownCluster)("a new cluster", () => {
     };
     const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } };
     const egress = { apiServerCIDRs: ["172.30.0.1/32"], allow: [{ ports: [{ port: 53, protocol: "UDP" }] }] };
-    const output = await install({ runtimes: { bash: { affinity, egress }, node: { replicas: 1 } } });
+    // These workflows fit on one Pod, so autoscaling would not add a second Pod.
+    const output = await install({ runtimes: { bash: { replicas: 2, affinity, egress }, node: { replicas: 1 } } });
     expect(output).toContain("deleted automatically (retention.maxAge=720h retention.maxObjects=20000)");
     expect(await storeIdentity()).toEqual(before);
     // The scheduler may put both jobs on one Pod.
@@ -193,8 +194,11 @@ describe.runIf(ownCluster)("a new cluster", () => {
 
   test("upgrades with Helm 4 keep the credentials, and the replicas that an autoscaler has set", async () => {
     const before = await storeIdentity();
+    const scaledExternally = { runtimes: { python: { replicas: null } } };
     // Plain Helm installed the platform without a retention, and an upgrade must not turn it on.
-    expect(await install({ runtimes: { python: { replicas: null } } })).toContain("kept until you delete them");
+    expect(await install(scaledExternally)).toContain("kept until you delete them");
+    // The first null only removed the release's value from values-autoscaling.yaml. This null removes the chart's default.
+    await install(scaledExternally);
     await run("kubectl scale runtime python --replicas=0");
     await install({
       runtimes: { python: { rollout: { maxUnavailable: "50%" }, disruptionBudget: { enabled: false } } },
