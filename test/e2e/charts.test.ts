@@ -163,6 +163,22 @@ test.each(Object.entries(renderings))("%s is rendered as committed", async (name
   await expect(stdout).toMatchFileSnapshot(`golden/${name}.txt`);
 });
 
+test("autoscaling skips each Runtime that has `replicas: null`, for an external autoscaler", async () => {
+  const defaults = parse(await readFile("charts/kruntimes-runtimes/values.yaml", "utf8"));
+  const image = { repository: "example.com/tools", tag: "1" };
+  const external = [...Object.keys(defaults.runtimes), "own"].map((name) => [
+    name,
+    { enabled: true, image, interpreter: "bash", replicas: null },
+  ]);
+  const runtimes = { ...Object.fromEntries(external), scaled: { image, interpreter: "bash" } };
+
+  const { stdout } = await render("kruntimes-runtimes", { autoscaling: { enabled: true }, runtimes });
+
+  const objects = parseAllDocuments(stdout).map((document) => document.toJS());
+  const scaled = objects.filter((object) => object?.kind === "Runtime" && object.spec.autoscaling !== undefined);
+  expect(scaled.map(({ metadata }) => metadata.name)).toEqual(["scaled"]);
+});
+
 test("CRDs and policies are rendered in full, with the release's names filled in", async () => {
   const { stdout } = await render("kruntimes", bothSecretsValues);
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());

@@ -137,7 +137,9 @@ ignores the values that a chart has gained.
 {{- define "runtimes.applyAutoscaling" }}
 {{- $shared := .root.Values.autoscaling | default dict }}
 {{- $own := .runtime.autoscaling | default dict }}
-{{- $isScaledExternally := and (hasKey .runtime "replicas") (kindIs "invalid" .runtime.replicas) (not $own) }}
+{{- /* Helm removes a key from the values if its null overrides a default of the chart. */}}
+{{- $hasReplicasKey := or (hasKey .runtime "replicas") (has .name (list "bash" "python" "python-data")) }}
+{{- $isScaledExternally := and $hasReplicasKey (kindIs "invalid" .runtime.replicas) (not $own) }}
 {{- if and $shared.enabled (not $isScaledExternally) }}
 {{- $maxReplicas := max ($shared.maxReplicas | default 64) (.runtime.replicas | default 0) ($own.minReplicas | default 0) }}
 {{- $maxResources := $shared.maxResources | default (dict "cpu" 8 "memory" "32Gi") }}

@@ -1,7 +1,7 @@
 {{- range $name, $runtime := .Values.runtimes }}
 {{- if ne $runtime.enabled false }}
 {{- $runtime = deepCopy $runtime }}
-{{- include "runtimes.applyAutoscaling" (dict "root" $ "runtime" $runtime) }}
+{{- include "runtimes.applyAutoscaling" (dict "root" $ "name" $name "runtime" $runtime) }}
 ---
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
