@@ -29,6 +29,7 @@ import { markDiskPressure } from "./disk-pressure.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
 import { observeEviction } from "./eviction.ts";
+import { FinishedRuns } from "./finished-runs.ts";
 import { createIdentityKeeper } from "./identity-keeper.ts";
 import { type ObservedIsolatedPods, observeIsolated } from "./isolated.ts";
 import { isolatedTemplate } from "./isolated-template.ts";
@@ -77,6 +78,7 @@ export function createRuntimePool(
   const usedPods = new Set<string>();
   const runtimeClient = client.of(runtimes);
   const usage = poolUsage(informers);
+  const finishedRuns = new FinishedRuns();
   const countWritten = new Map<string, number>();
   const refills = new Map<string, number | undefined>();
   /** The idle times of each Runtime's Pods, for autoscaling and for eviction. */
@@ -105,6 +107,7 @@ export function createRuntimePool(
     wakeByLabel(next ?? old);
   });
   informers.runs.onChange((old, next) => {
+    finishedRuns.runChanged(old, next, clock.now());
     if (next?.spec.isolation === "Pod" && next.status?.phase !== "Scheduled") {
       const pod = `${next.metadata.namespace}/${next.status?.assignedPod}`;
       if (informers.pods.get(pod) !== undefined) usedPods.add(pod);
@@ -244,6 +247,7 @@ export function createRuntimePool(
 
   function forget(key: string): void {
     for (const byRuntime of [countWritten, refills, unneededSince, evictionIdleSince]) byRuntime.delete(key);
+    finishedRuns.forget(key);
     setContenders(key, []);
   }
 
@@ -292,6 +296,7 @@ export function createRuntimePool(
       ...templateOf(runtime),
       sets: sets.map(withPods),
       demand: demand.bySize,
+      finished: finishedRuns.of(key),
       contenders: [...contenders.values()].flat(),
       keepsFailedJobs: settings.keepsPodsForFailedJobs === true,
       nodeOf: (pod: Pod) => nodes?.get(pod.spec.nodeName ?? ""),

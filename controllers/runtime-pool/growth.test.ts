@@ -1,39 +1,54 @@
 import { expect, test } from "vitest";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { timestamp } from "#util/time.ts";
-import { allowedGrowth } from "./growth.ts";
+import { allowedGrowth, type ObservedGrowth } from "./growth.ts";
 import type { ScaledPod } from "./observed-scaling.ts";
 
 const now = Date.parse("2026-07-06T12:00:00Z");
+const capacity = { runs: 4, memory: 512 };
+const unlimited = Number.POSITIVE_INFINITY;
 
 interface Pool {
   readonly pods: number;
   readonly podAgeMs?: number;
   /** How long each Run of a Pod has been running. */
   readonly runAgesMs?: readonly number[];
-  /** The jobs of a Pod that are between two steps. */
-  readonly booked?: number;
+  /** The Runs that the whole pool has finished. */
+  readonly finished?: { readonly count: number; readonly durationMs: number; readonly agoMs?: number };
+  readonly requests?: Amounts;
 }
 
-function poolOf({ pods, podAgeMs = 60_000, runAgesMs = [], booked = 0 }: Pool) {
+function poolOf({ pods, podAgeMs = 45_000, runAgesMs = [], finished, requests = { runs: 1 } }: Pool): ObservedGrowth {
   const pod = {
     pod: { metadata: { creationTimestamp: timestamp(now - podAgeMs) } },
-    runs: runAgesMs.map(() => ({})),
-    booked: Array.from({ length: booked }, () => ({})),
-    startTimes: runAgesMs.map((ageMs) => now - ageMs),
+    running: runAgesMs.map((ageMs) => ({ since: now - ageMs, requests })),
   } as unknown as ScaledPod;
-  return { set: { spec: { replicas: pods } } as ReplicaSet, pods: Array.from({ length: pods }, () => pod) };
+  const { count = 0, durationMs = 0, agoMs = 0 } = finished ?? {};
+  return {
+    capacity,
+    current: { set: { spec: { replicas: pods } } as ReplicaSet, pods: Array.from({ length: pods }, () => pod) },
+    finished: Array.from({ length: count }, () => ({ seenAt: now - agoMs, durationMs, requests })),
+  };
 }
 
+const trivial = { count: 70, durationMs: 300 };
+const seconds = { count: 52, durationMs: 1000 };
+
 test.each<[string, Pool, number]>([
-  ["a few slots with brief Runs", { pods: 2, runAgesMs: [100, 100, 100, 100] }, 8],
-  ["Pods that were just added", { pods: 5, podAgeMs: 10_000, runAgesMs: [100] }, 3],
-  ["many slots with brief Runs", { pods: 6, runAgesMs: [100, 100, 100, 100] }, 0],
-  ["many slots whose jobs are between two steps", { pods: 6, runAgesMs: [100], booked: 3 }, 0],
-  ["many slots with Runs of a few seconds", { pods: 12, runAgesMs: [100, 100, 2000, 3000] }, 8],
-  ["many slots with long Runs", { pods: 12, runAgesMs: [100, 6000, 6000, 6000] }, Number.POSITIVE_INFINITY],
-  ["many Pods that cannot take the waiting Runs", { pods: 30 }, 8],
+  ["one Pod and no results yet", { pods: 1 }, 7],
+  ["a few Pods with trivial Runs", { pods: 5, finished: trivial }, 3],
+  ["many Pods with trivial Runs", { pods: 8, finished: trivial }, 0],
+  ["trivial Runs that a busy API server makes last", { pods: 8, finished: { count: 20, durationMs: 1500 } }, 0],
+  ["one Run that is stuck among trivial Runs", { pods: 1, runAgesMs: [6000], finished: trivial }, 7],
+  ["many Pods with Runs of a second", { pods: 8, finished: seconds }, 5],
+  ["Runs that each take a whole Pod", { pods: 8, finished: trivial, requests: { runs: 1, memory: 512 } }, 8],
+  ["only old results", { pods: 8, finished: { ...seconds, agoMs: 5000 } }, 0],
+  ["Pods that were just added", { pods: 5, podAgeMs: 10_000, finished: seconds }, 3],
+  ["long Runs", { pods: 12, podAgeMs: 10_000, runAgesMs: [100, 6000, 6000, 6000] }, unlimited],
+  ["long Runs that end", { pods: 1, runAgesMs: [6000], finished: { count: 3, durationMs: 6000 } }, unlimited],
+  ["many old Pods that cannot take the waiting Runs", { pods: 30, podAgeMs: 60_000, finished: trivial }, 1],
 ])("the growth of a pool that has %s", (_, pool, expected) => {
   expect(allowedGrowth(poolOf(pool), reconcileTime(now))).toBe(expected);
 });

@@ -2,6 +2,7 @@
  * Limits how fast a pool with `autoscaling.maxResources` grows. Short Runs finish on a few Pods before many Pods could
  * start, and starting those Pods would only take CPU time from them.
  */
+import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import { isInactive } from "./observe.ts";
@@ -11,28 +12,57 @@ import type { ObservedScaling } from "./observed-scaling.ts";
 export const burstPods = 8;
 const burstIntervalMs = 30_000;
 
-/** A Run that has lasted about as long as the start of a Pod is worth a new Pod. */
-const longRunMs = 5000;
+/** A Run that has lasted about as long as the start of a Pod is worth a new Pod. The use of a pool is averaged over this time. */
+export const longRunMs = 5000;
 
-/** If this many slots have only brief Runs, the API server limits their rate, and more Pods would not help. */
-const enoughBriefSlots = 24;
-const briefRunMs = 1000;
+/** If programs use less of the Pods than this, their slots mostly wait for the API server, and more Pods would not help. */
+const minUse = 0.2;
+
+/** Such a pool still adds one Pod in each interval, because some of the waiting work may not fit on its Pods. */
+const slowIntervalMs = 60_000;
+
+export interface FinishedRun {
+  /** When the controller saw the result. The clock of the Run's node may differ. */
+  readonly seenAt: number;
+  readonly durationMs: number;
+  readonly requests: Amounts;
+}
+
+export interface ObservedGrowth extends Pick<ObservedScaling, "current" | "capacity"> {
+  readonly finished: readonly FinishedRun[];
+}
 
 /** Returns how many replicas may be added now. */
-export function allowedGrowth(current: ObservedScaling["current"], { hasPassed }: ReconcileTime): number {
+export function allowedGrowth({ current, capacity, finished }: ObservedGrowth, { hasPassed }: ReconcileTime): number {
   if (current === undefined) return burstPods;
   const pods = current.pods.filter((poolPod) => !isInactive(poolPod));
+  const replicas = current.set.spec.replicas ?? 1;
 
-  const starts = pods.flatMap(({ startTimes = [] }) => startTimes);
-  const longRuns = starts.filter((start) => hasPassed(start + longRunMs));
-  if (2 * longRuns.length > starts.length) return Number.POSITIVE_INFINITY;
+  const running = pods.flatMap((poolPod) => poolPod.running ?? []);
+  const longRuns = running.filter(({ since }) => hasPassed(since + longRunMs));
+  const recent = finished.filter(({ seenAt }) => !hasPassed(seenAt + longRunMs));
+  const shortResults = recent.filter(({ durationMs }) => durationMs < longRunMs);
+  if (2 * longRuns.length > running.length + shortResults.length) return Number.POSITIVE_INFINITY;
 
-  // A job also uses its slot between two steps.
-  const usedSlots = pods.reduce((sum, { runs, booked = [] }) => sum + runs.length + booked.length, 0);
-  const lastingSlots = starts.filter((start) => hasPassed(start + briefRunMs)).length;
-  if (usedSlots - lastingSlots >= enoughBriefSlots && 4 * lastingSlots < usedSlots) return 0;
+  const addedWithin = (ms: number) =>
+    replicas - pods.filter(({ pod }) => hasPassed((parseTime(pod.metadata.creationTimestamp) ?? 0) + ms)).length;
+  const burst = burstPods - addedWithin(burstIntervalMs);
+  const slow = 1 - addedWithin(slowIntervalMs);
 
-  const older = pods.filter(({ pod }) => hasPassed((parseTime(pod.metadata.creationTimestamp) ?? 0) + burstIntervalMs));
-  const recent = (current.set.spec.replicas ?? 1) - older.length;
-  return Math.max(0, burstPods - recent);
+  const uses = [
+    ...longRuns.map(({ requests }) => shareOf(requests, capacity)),
+    ...recent.map(({ requests, durationMs }) => shareOf(requests, capacity) * Math.min(1, durationMs / longRunMs)),
+  ];
+  const busyPods = uses.reduce((sum, use) => sum + use, 0);
+  const usefulPods = Math.max(burstPods, Math.round(busyPods / minUse));
+
+  return Math.max(0, Math.min(burst, Math.max(slow, usefulPods - replicas)));
+}
+
+/** Returns the part of a Pod that a Run takes, by its scarcest resource. */
+function shareOf(requests: Amounts, capacity: Amounts): number {
+  const shares = Object.entries(requests).map(
+    ([name, amount]) => amount / (capacity[name] || Number.POSITIVE_INFINITY),
+  );
+  return Math.min(1, Math.max(0, ...shares));
 }

@@ -33,8 +33,8 @@ export interface ScaledPod extends PoolPod {
   readonly isPinned?: boolean;
   /** Whether the Pod has Runs, and all of them are replicas of Functions. */
   readonly hasOnlyReplicas?: boolean;
-  /** When each of the Pod's running Runs started. */
-  readonly startTimes?: readonly number[];
+  /** The Runs that have started. */
+  readonly running?: readonly { readonly since: number; readonly requests: Amounts }[];
 }
 
 /** How the Pods of one size share the cluster, in a pool with `autoscaling.maxResources`. */

@@ -17,7 +17,7 @@ import { parseTime } from "#util/time.ts";
 import { autoscale, type ScalePlan } from "./autoscale.ts";
 import { type Contender, footprintOf, isInTheWayOf, mustGiveWayTo, wantsReplicaOf } from "./contention.ts";
 import { type PlacedSet, type Split, splitCordoned, withCordoned } from "./cordon.ts";
-import { allowedGrowth } from "./growth.ts";
+import { allowedGrowth, type FinishedRun } from "./growth.ts";
 import {
   acceptsWork,
   isInactive,
@@ -42,6 +42,7 @@ export interface ObservedSharedPods {
   readonly hash: string;
   readonly sets: readonly PlacedSet[];
   readonly demand: Demand["bySize"];
+  readonly finished: readonly FinishedRun[];
   /** The Pods that any pool is waiting for. */
   readonly contenders: readonly Contender[];
   readonly keepsFailedJobs: boolean;
@@ -172,8 +173,10 @@ function mainScaling(pool: ObservedSharedPods, group: Group, allowance: number, 
     return { floor: isShort ? runtime.status?.rolloutReplicas : floor };
   }
 
+  const capacity = capacityOfSize(templateSize, sizingOf(runtime.spec));
+  const load = { current: observed.current, capacity, finished: pool.finished };
   // Only waiting work sets timers for the age of each Run.
-  const growth = pool.demand.has(templateSize) ? allowedGrowth(observed.current, time) : Number.POSITIVE_INFINITY;
+  const growth = pool.demand.has(templateSize) ? allowedGrowth(load, time) : Number.POSITIVE_INFINITY;
   const sharing = { ...sharingOf(pool, group, allowance), growthLimit: replicasIn(group) + growth };
   return { sharing, floor: isSweepDue(runtime, time) ? 1 : floor };
 }

@@ -153,10 +153,11 @@ export function poolUsage(informers: Informers) {
         return !runs.every(isTask) || hasWorkspace((workspace) => isBound(workspace) && !isOfJob(workspace));
       },
       hasOnlyReplicas: runs.length > 0 && runs.every(isReplica),
-      get startTimes() {
-        return runs.flatMap(({ status }) =>
-          status?.phase === "Scheduled" ? [] : (parseTime(status?.startTime) ?? []),
-        );
+      get running() {
+        return runs.flatMap((run) => {
+          const since = run.status?.phase === "Scheduled" ? undefined : parseTime(run.status?.startTime);
+          return since === undefined ? [] : { since, requests: requestOf(run).requests };
+        });
       },
     };
   }
