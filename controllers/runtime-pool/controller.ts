@@ -107,11 +107,9 @@ export function createRuntimePool(
     wakeByLabel(next ?? old);
   });
   informers.runs.onChange((old, next) => {
-    finishedRuns.runChanged(old, next, clock.now());
-    if (next?.spec.isolation === "Pod" && next.status?.phase !== "Scheduled") {
-      const pod = `${next.metadata.namespace}/${next.status?.assignedPod}`;
-      if (informers.pods.get(pod) !== undefined) usedPods.add(pod);
-    }
+    const pod = informers.pods.get(`${next?.metadata.namespace}/${next?.status?.assignedPod}`);
+    finishedRuns.runChanged(old, next, pod, clock.now());
+    if (pod && next?.spec.isolation === "Pod" && next.status?.phase !== "Scheduled") usedPods.add(keyOf(pod));
     if (holdOf(old) === holdOf(next)) return;
     // A short Run can start and end between two passes, and must still restart its Pod's idle time.
     const run = next ?? old;

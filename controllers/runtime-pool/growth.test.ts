@@ -47,6 +47,8 @@ test.each<[string, Pool, number]>([
   ["only old results", { pods: 8, finished: { ...seconds, agoMs: 5000 } }, 0],
   ["Pods that were just added", { pods: 5, podAgeMs: 10_000, finished: seconds }, 3],
   ["long Runs", { pods: 12, podAgeMs: 10_000, runAgesMs: [100, 6000, 6000, 6000] }, unlimited],
+  ["long Runs among trivial Runs", { pods: 8, runAgesMs: [6000, 6000, 6000], finished: trivial }, unlimited],
+  ["Runs on a node whose clock is ahead", { pods: 8, runAgesMs: [-60_000] }, unlimited],
   ["long Runs that end", { pods: 1, runAgesMs: [6000], finished: { count: 3, durationMs: 6000 } }, unlimited],
   ["many old Pods that cannot take the waiting Runs", { pods: 30, podAgeMs: 60_000, finished: trivial }, 1],
 ])("the growth of a pool that has %s", (_, pool, expected) => {

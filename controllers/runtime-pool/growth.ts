@@ -32,28 +32,32 @@ export interface ObservedGrowth extends Pick<ObservedScaling, "current" | "capac
   readonly finished: readonly FinishedRun[];
 }
 
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
+
 /** Returns how many replicas may be added now. */
-export function allowedGrowth({ current, capacity, finished }: ObservedGrowth, { hasPassed }: ReconcileTime): number {
+export function allowedGrowth({ current, capacity, finished }: ObservedGrowth, time: ReconcileTime): number {
+  const { now, hasPassed } = time;
   if (current === undefined) return burstPods;
   const pods = current.pods.filter((poolPod) => !isInactive(poolPod));
   const replicas = current.set.spec.replicas ?? 1;
 
   const running = pods.flatMap((poolPod) => poolPod.running ?? []);
-  const longRuns = running.filter(({ since }) => hasPassed(since + longRunMs));
+  // If a node's clock is far ahead, the age of its Runs is unknown. They must not keep the pool small.
+  const longRuns = running.filter(({ since }) => since - now > longRunMs || hasPassed(since + longRunMs));
   const recent = finished.filter(({ seenAt }) => !hasPassed(seenAt + longRunMs));
   const shortResults = recent.filter(({ durationMs }) => durationMs < longRunMs);
-  if (2 * longRuns.length > running.length + shortResults.length) return Number.POSITIVE_INFINITY;
+  const shortSlots = sum(shortResults.map(({ durationMs }) => durationMs / longRunMs));
+  if (2 * longRuns.length > running.length + shortSlots) return Number.POSITIVE_INFINITY;
 
   const addedWithin = (ms: number) =>
     replicas - pods.filter(({ pod }) => hasPassed((parseTime(pod.metadata.creationTimestamp) ?? 0) + ms)).length;
   const burst = burstPods - addedWithin(burstIntervalMs);
   const slow = 1 - addedWithin(slowIntervalMs);
 
-  const uses = [
+  const busyPods = sum([
     ...longRuns.map(({ requests }) => shareOf(requests, capacity)),
     ...recent.map(({ requests, durationMs }) => shareOf(requests, capacity) * Math.min(1, durationMs / longRunMs)),
-  ];
-  const busyPods = uses.reduce((sum, use) => sum + use, 0);
+  ]);
   const usefulPods = Math.max(burstPods, Math.round(busyPods / minUse));
 
   return Math.max(0, Math.min(burst, Math.max(slow, usefulPods - replicas)));
