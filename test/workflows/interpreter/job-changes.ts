@@ -74,9 +74,16 @@ function sourceFilesOf({ workflow: { source }, git }: StoredRun): Record<string,
 }
 
 /** Returns undefined if a run has not fetched its source. */
-export function changedFiles(old: StoredRun, current: StoredRun): string[] | undefined {
+function changedFiles(old: StoredRun, current: StoredRun): string[] | undefined {
   const [before, after] = [sourceFilesOf(old), sourceFilesOf(current)];
   return before && after && Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path]);
+}
+
+/** Uploaded sources are compared on the Runtime of a job that gets the source, and gates need no Runtime. */
+export function needsComparison(old: StoredRun, current: StoredRun): boolean {
+  const { source, jobs } = current.workflow;
+  const readers = Object.values(jobs).filter((job) => getsSource(job) && !job.steps?.every(({ suspend }) => suspend));
+  return Boolean(changedFiles(old, current)?.length) && (source?.git !== undefined || readers.length > 0);
 }
 
 function knownChanges(old: StoredRun, current: StoredRun): string[] | undefined {

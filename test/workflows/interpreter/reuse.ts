@@ -1,7 +1,7 @@
 /** Follows docs/concepts/reusing-results.md. */
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { isFetchUnfinished } from "./git.ts";
-import { changedFiles, type Version } from "./job-changes.ts";
+import { needsComparison, type Version } from "./job-changes.ts";
 import { combinationsOf, findCauses, validInstances } from "./reuse-causes.ts";
 import {
   canStartWork,
@@ -73,7 +73,7 @@ export function* followPlan(state: RunState, run: StoredRun, earlier: EarlierRun
     if (isFetchUnfinished(run)) return "the source was not fetched";
     // A Retry that repeats only the fetch leaves no job to decide about.
     if (hasNoJobLeft(run)) return undefined;
-    if (changedFiles(earlier.run, run)?.length && !run.plan.hasComparison) {
+    if (needsComparison(earlier.run, run) && !run.plan.hasComparison) {
       yield canStartWork(state);
       yield anyOf(isStopping, time.latency(state.arePodsReplaced() ? 24 : 8));
       if (isStopping()) return undefined;
