@@ -78,6 +78,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     if (isExcluded) steps[required(step.id)] = { phase: "Skipped" };
     return isExcluded;
   };
+  // The next steps of a suspended run whose conditions are false with or without a Stop.
+  const excludedWhileHeld = new Set<StepSpec>();
   for (const [index, step] of specs.entries()) {
     const earlier = kept[required(step.id)];
     const addedMs = addedCleanupMs(run, step);
@@ -85,6 +87,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
       if (earlier.phase !== "Skipped") extendCleanup(addedMs);
       continue;
     }
+    noteExcluded(specs.slice(index));
     // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps
     // counting.
     if (!canStartWork(run)() && !scope.isCancelled() && specs.slice(index).every(skipIfExcluded)) {
@@ -105,6 +108,14 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
   if (isAborted() && !run.isTerminated()) run.applied.add("step: the time for cleanup ends");
   return summarize();
 
+  function noteExcluded(remaining: readonly StepSpec[]): void {
+    if (canStartWork(run)() || isEnding()) return;
+    for (const step of remaining) {
+      if (hasStatusFunction(step.if) || holds(step.if, contexts(), status())) return;
+      excludedWhileHeld.add(step);
+    }
+  }
+
   /** Records the result of a step. Returns whether it began before any Stop, and a suspension then held its result. */
   function* runOrSkip(step: StepSpec, earlier: Result | undefined, addedMs: number): Task<boolean> {
     const id = required(step.id);
@@ -115,7 +126,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     extendCleanup(addedMs);
     if (isSkipped()) {
       const isInterrupted = isEnding() && (isAborted() || !canCleanUp() || !hasStatusFunction(step.if));
-      steps[id] = { ...earlier, phase: "Skipped", isInterrupted };
+      const isExcluded = excludedWhileHeld.has(step) && ending === "Cancelled";
+      steps[id] = { ...earlier, phase: "Skipped", isInterrupted: isInterrupted && !isExcluded };
       extendCleanup(-addedMs);
       return false;
     }
