@@ -75,7 +75,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
   };
   const skipIfExcluded = (step: StepSpec) => {
     const isExcluded = !holds(step.if, contexts(), status());
-    if (isExcluded) steps[required(step.id)] = { phase: "Skipped" };
+    const isInterrupted = isEnding() && !hasStatusFunction(step.if);
+    if (isExcluded) steps[required(step.id)] = { phase: "Skipped", isInterrupted };
     return isExcluded;
   };
   // The next steps of a suspended run whose conditions are false with or without a Stop.
@@ -90,7 +91,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     noteExcluded(specs.slice(index));
     // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps
     // counting.
-    if (!canStartWork(run)() && !scope.isCancelled() && specs.slice(index).every(skipIfExcluded)) {
+    if (yield* holdsNoWork(specs.slice(index))) {
       const hadTimedOut = isEnding();
       const finished = summarize();
       yield canStartWork(run);
@@ -107,6 +108,13 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
   }
   if (isAborted() && !run.isTerminated()) run.applied.add("step: the time for cleanup ends");
   return summarize();
+
+  /** Whether a suspension holds only steps that will be skipped. A timeout during the suspension can cause that. */
+  function* holdsNoWork(remaining: readonly StepSpec[]): Task<boolean> {
+    const isHeld = () => !canStartWork(run)() && !scope.isCancelled();
+    if (isHeld() && !remaining.every(skipIfExcluded)) yield anyOf(canStartWork(run), scope.hasTimedOut);
+    return isHeld() && remaining.every(skipIfExcluded);
+  }
 
   function noteExcluded(remaining: readonly StepSpec[]): void {
     if (canStartWork(run)() || isEnding()) return;
