@@ -34,7 +34,7 @@ export function* runGate(run: RunState, id: string, spec: Gate["spec"], isEnding
     yield isClosed;
   }
   run.waitingGates.delete(gate);
-  if (isEnding()) return { phase: "Cancelled" };
+  if (isEnding() && !(hasExpired() && time.winsTie())) return { phase: "Cancelled" };
   if (isClosed()) {
     applied.add(gate.isResumed ? "gate: opened by a Resume of the run" : "gate: its duration passes");
     if (spec.approvers && !gate.isResumed) return { phase: "Failed", isFinal: true };

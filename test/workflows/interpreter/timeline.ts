@@ -95,6 +95,11 @@ export class Timeline {
     return this.latency(this.#random.chance(0.5) ? requests : 0);
   }
 
+  /** Chooses whether an event takes effect before another event at the same time. */
+  winsTie(): boolean {
+    return this.#random.chance(0.5);
+  }
+
   /** Chooses the items that have finished when their work is interrupted. */
   drawFinished<T>(items: readonly T[]): T[] {
     // Equal Batches finish at almost the same time, which separate draws for each item would rarely produce.
