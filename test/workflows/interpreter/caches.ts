@@ -5,6 +5,8 @@ import type { Program } from "../generator/program.ts";
 
 export const isBuiltIn = ({ uses }: StepSpec): boolean => uses?.startsWith("actions/") === true;
 
+export const isCacheSave = ({ id }: StepSpec): boolean => id?.startsWith("post-") === true;
+
 const isCacheAction = ({ uses }: StepSpec): boolean => uses === "actions/cache@v4";
 
 const isSetupWithCache = ({ uses, with: inputs }: StepSpec): boolean =>

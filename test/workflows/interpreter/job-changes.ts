@@ -5,6 +5,7 @@ import { jsonEqual } from "#util/json.ts";
 import { sourceFile } from "../facts.ts";
 import type { Program } from "../generator/program.ts";
 import { filesOf } from "../source-files.ts";
+import { isCacheSave } from "./caches.ts";
 import { type JobResult, neverRan, required, type StoredRun } from "./state.ts";
 import { declarationsOf } from "./values.ts";
 
@@ -61,6 +62,7 @@ function decisiveLimitsOf({ program, run }: Version, id: string): unknown {
   const limits: string[] = [];
   let isTolerant = false;
   JSON.stringify([job, usedBy(program, job)], (key, value) => {
+    if (key === "steps") return (value as StepSpec[] | undefined)?.filter((step) => !isCacheSave(step));
     if (key === "continue-on-error" && value) isTolerant = true;
     if (limitKeys.includes(key) && value !== undefined) limits.push(JSON.stringify([key, value]));
     return value;
