@@ -60,8 +60,12 @@ export async function showWorkflowLogs(
     });
   }
   const startedSteps = await readSteps(run, cluster);
-  const isWanted = (step: StepRun) =>
-    isOfJob(step.job, job) && (!failed || (!step.earlier && startedSteps.failed.has(step.runName)));
+  const hasFailed = (step: StepRun) => (!step.earlier || step.kept === true) && startedSteps.failed.has(step.runName);
+  // A followed status names kept steps as if they belonged to the current attempt.
+  const keptAttempts = new Map(startedSteps.steps.flatMap((step) => (step.kept ? [[step.runName, step.attempt]] : [])));
+  const isOfAttempt = ({ runName }: StepRun) =>
+    attempt === undefined || (keptAttempts.get(runName) ?? attempt) === attempt;
+  const isWanted = (step: StepRun) => isOfJob(step.job, job) && isOfAttempt(step) && (!failed || hasFailed(step));
   const batchJobs = Object.entries(run.status?.jobs ?? {}).filter(
     ([id, { batchName, phase }]) => batchName !== undefined && isOfJob(id, job) && (!failed || phase === "Failed"),
   );

@@ -57,7 +57,12 @@ test("a job continues with its files, variables and artifacts, and repeats no fi
   expect((await krt("workflow", "describe", "patch")).out).toMatch(/host +krt-local +exec-\w+ +sh -c cat log/);
   expect((await exec("--", "true")).err).toMatch(/has no failed job.*Use --job/s);
   expect((await exec("--job", "host", "--", "cat", "log")).out).toBe("rebooted\ndb1 ok\n");
-  expect((await krt("logs", "workflowrun/patch")).out.match(/rebooted/g)).toHaveLength(1);
+
+  const reboots = async (...flags: string[]) =>
+    (await krt("logs", "workflowrun/patch", ...flags)).out.match(/.*rebooted/g) ?? [];
+  expect(await reboots()).toEqual(["host (attempt 1)/reboot | rebooted"]);
+  expect(await reboots("--attempt", "1")).toHaveLength(1);
+  expect(await reboots("--attempt", "2")).toEqual([]);
 });
 
 test("the files of a failed step's last attempt can be downloaded, but are not artifacts of its job", async () => {

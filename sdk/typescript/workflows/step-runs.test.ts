@@ -71,6 +71,18 @@ const cases: Record<
       "build (attempt 3)/test r3",
     ],
   },
+  "a step that a Retry has kept is listed in the attempt in which it ran": {
+    jobs: {
+      build: job(2, undefined, {
+        steps: [
+          { name: "make", phase: "Succeeded", runName: "r1-make" },
+          { name: "test", phase: "Running", runName: "r2" },
+        ],
+      }),
+    },
+    family: { runs: [earlier("r1-test", "build", 1, "test", 5), earlier("r1-make", "build", 1, "make", 3)] },
+    want: ["build (attempt 1)/make r1-make *", "build (attempt 1)/test r1-test *", "build (attempt 2)/test r2"],
+  },
   "earlier attempts are listed before the current attempt starts": {
     jobs: { build: job(2) },
     family: { runs: [earlier("r1", "build", 1, "test")] },

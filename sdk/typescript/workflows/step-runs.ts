@@ -26,6 +26,8 @@ export interface StepRun {
   readonly attempt: number;
   /** Whether the Run belongs to a superseded attempt. */
   readonly earlier: boolean;
+  /** The current attempt has kept the result of this earlier Run. */
+  readonly kept?: true;
   /** The Run may not exist yet, because a status names it before it is created. */
   readonly unconfirmed: boolean;
   /** The earlier WorkflowRun that owns the Run, if its job was adopted. */
@@ -124,9 +126,11 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
   const current = status === undefined ? undefined : (status.attempt ?? 1);
   const titled = status?.steps?.filter(({ title }) => title !== undefined);
   const titles = new Map(titled?.map((step) => [step.name, printable(displayStepName(step))]));
-  // After a Retry from the failed step, the current attempt includes Runs of earlier attempts.
-  const listed = new Set<string>();
-  if (status !== undefined) addCurrent(status, (runName) => listed.add(runName));
+  // After a Retry from the failed step, the status also names Runs of earlier attempts, which are listed there.
+  const earlierRuns = runs.filter(({ job, attempt }) => job === id && attempt < (current ?? 0));
+  const earlierNames = new Set(earlierRuns.map(({ object }) => object.metadata.name));
+  const currentSteps = startedSteps(status);
+  const currentNames = new Set(currentSteps.map(({ runName }) => runName));
   for (const attempt of attemptsOf(id, asCreated, current)) {
     // The children were read after the status, so they can include an attempt that has started since. Matrix instances
     // are exempt, because a Retry can move an instance to an ID that has had more attempts.
@@ -136,7 +140,7 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
     const name = attempt > 1 || attempt !== current ? attemptName(id, attempt) : id;
     const top = walk.top ?? { job: id, attempt };
     const origin = walk.origin ?? status?.origin?.name;
-    const add = (runName: string, step: string, unconfirmed = false) => {
+    const add = ({ runName, step, unconfirmed }: StartedStep) => {
       const label = [...path, name, titles.get(step) ?? step].join("/");
       steps.push({
         runName,
@@ -145,13 +149,16 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
         ...top,
         earlier,
         unconfirmed,
+        ...(attempt !== current && !walk.earlier && currentNames.has(runName) && { kept: true }),
         ...(origin && { origin }),
       });
     };
-    const isOf = (child: Child<KubeObject>) =>
-      child.job === id && child.attempt === attempt && !listed.has(child.object.metadata.name);
-    if (status !== undefined && attempt === current) addCurrent(status, add);
-    else for (const { object } of runs.filter(isOf).toSorted(byStart)) add(object.metadata.name, stepOf(object));
+    const isOf = (child: Child<KubeObject>) => child.job === id && child.attempt === attempt;
+    const started =
+      attempt === current
+        ? currentSteps.filter(({ runName }) => !earlierNames.has(runName))
+        : runs.filter(isOf).toSorted(byStart).map(startedStepOf);
+    for (const step of started) add(step);
     for (const { object } of path.length + 1 < maxLevels ? workflowRuns.filter(isOf) : []) {
       // For the current attempt, the status names the authoritative child.
       if (attempt === current && status?.workflowRunName !== object.metadata.name) continue;
@@ -218,14 +225,21 @@ function attemptsOf(id: string, children: readonly Child<KubeObject>[], current:
   return [...attempts].toSorted((a, b) => a - b);
 }
 
-function addCurrent(
-  { steps = [] }: JobStatus,
-  add: (runName: string, step: string, unconfirmed: boolean) => void,
-): void {
-  for (const step of steps) {
-    for (const candidate of [step, ...(step.steps ?? [])])
-      if (candidate.runName !== undefined) add(candidate.runName, step.name, isUnconfirmed(candidate));
-  }
+interface StartedStep extends Pick<StepRun, "runName" | "unconfirmed"> {
+  readonly step: string;
+}
+
+/** Returns the Runs that the status of a job names. */
+function startedSteps(status: JobStatus | undefined): StartedStep[] {
+  return (status?.steps ?? []).flatMap((step) =>
+    [step, ...(step.steps ?? [])].flatMap((part) =>
+      part.runName === undefined ? [] : { runName: part.runName, step: step.name, unconfirmed: isUnconfirmed(part) },
+    ),
+  );
+}
+
+function startedStepOf({ object: { metadata } }: Child<Run>): StartedStep {
+  return { runName: metadata.name, step: metadata.labels?.[labels.step] ?? metadata.name, unconfirmed: false };
 }
 
 /** The steps of a job run sequentially. */
@@ -236,8 +250,6 @@ function byStart({ object: a }: Child<Run>, { object: b }: Child<Run>): number {
 }
 
 const startOf = ({ status, metadata }: Run): string => status?.startTime ?? metadata.creationTimestamp ?? "";
-
-const stepOf = ({ metadata }: Run): string => metadata.labels?.[labels.step] ?? metadata.name;
 
 /** A step that never started has no Run. */
 const hasRun = ({ phase, startTime }: NonNullable<JobStatus["attempts"]>[number]): boolean =>
