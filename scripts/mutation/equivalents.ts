@@ -18,12 +18,6 @@ export const equivalents: readonly Equivalent[] = [
     why: "a write to a local file either completes or fails",
   },
   {
-    file: "sdk/typescript/workflows/step-runs.ts",
-    line: "if (status !== undefined && attempt === current) addCurrent(status, add);",
-    replacements: ["true"],
-    why: forTypes,
-  },
-  {
     file: "controllers/persistent-workspace/controller.ts",
     line: "if (runtime === undefined) return;",
     replacements: ["false"],

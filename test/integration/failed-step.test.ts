@@ -65,6 +65,23 @@ test("a job continues with its files, variables and artifacts, and repeats no fi
   expect(await reboots("--attempt", "2")).toEqual([]);
 });
 
+test("the log of a kept step belongs to its own attempt, also while the next attempt is followed", async () => {
+  const steps = [
+    { name: "probe", "continue-on-error": true, run: "echo unreachable; exit 1" },
+    { name: "check", run: "test -e again || { touch again; exit 1; }; echo checked" },
+    { name: "approve", suspend: {} },
+  ];
+  await cluster.create(workflowRuns, workflowRun("probe", { host: { "runs-on": "bash", steps } }));
+  await ended("probe", 1);
+  await krt("workflow", "retry", "probe", "--from-failed-step");
+  await cluster.until(workflowRuns, "probe", ({ status }) => status?.jobs?.host?.phase === "Suspended");
+
+  const followed = krt("logs", "workflowrun/probe", "--attempt", "2", "--follow");
+  expect((await krt("logs", "workflowrun/probe", "--failed")).out).toBe("host (attempt 1)/probe | unreachable\n");
+  await krt("workflow", "resume", "probe");
+  expect((await followed).out).toBe("host (attempt 2)/check | checked\n");
+});
+
 test("the files of a failed step's last attempt can be downloaded, but are not artifacts of its job", async () => {
   const write = 'cd "$KRUNTIME_ARTIFACTS_DIR"; echo "$KRUNTIME_ATTEMPT" | tee junit.xml > log; exit 3';
   const steps = [

@@ -1,4 +1,4 @@
-# The gate and its job start together and have the same deadline. The gate's own result counts.
+# The gate and its job start together and have the same deadline. Either deadline can take effect first.
 program:
   actions: {}
   workflows: {}

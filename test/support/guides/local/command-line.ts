@@ -49,14 +49,18 @@ export const commandLine: readonly BlockTest[] = [
     script: (block) => {
       const source = { inline: 'echo "attempt $KRUNTIME_ATTEMPT"; test "$KRUNTIME_ATTEMPT" = 2' };
       const spec = { runtime: "bash", source, retryPolicy: { maxAttempts: 2, backoff: "1s" } };
+      const jobs = {
+        build: job({ name: "pack", run: "echo packed" }),
+        test: job({ name: "unit", run: "echo broken; exit 1" }),
+      };
       return `
         kubectl delete run hello --ignore-not-found
         ${apply({ apiVersion: "kruntimes.io/v1alpha1", kind: "Run", metadata: { name: "hello" }, spec })}
-        ${apply(workflowRun("release-x7", { build: job({ name: "pack", run: "echo packed" }) }))}
+        ${apply(workflowRun("release-x7", jobs))}
         kubectl wait run/hello --for=condition=Succeeded --timeout=60s
         ${block}`;
     },
-    output: "20...Z attempt 2\n...build/pack...packed",
+    output: "...build/pack...packed\n...test/unit...broken\n...Z attempt 2",
   },
   {
     page: "docs/getting-started/console.md",
