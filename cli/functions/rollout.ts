@@ -21,6 +21,9 @@ export interface RolloutFlags extends ClusterFlags {
 /** How many of the last log lines of a failed replica are shown. */
 const tailLines = 20;
 
+/** How long the report of a failed replica waits for those lines. */
+const tailTimeoutMs = 10_000;
+
 /** A rollout that is waiting for the same reason for this long gets a progress message. */
 const quietMs = 2000;
 
@@ -116,22 +119,26 @@ function causeWithLog(cause: readonly string[], run: string, log: readonly strin
   return [...cause, ...section(`Other lines in the log of Run ${run}:`, log.filter(missingFrom(cause)))];
 }
 
-/** The log only adds to the cause, so a log that cannot be read is left out. */
+/** The log only adds to the cause, so lines that cannot be read in time are left out. */
 async function logTail(run: string, cluster: ClusterContext): Promise<string[]> {
   const logs = createLogs({ ...cluster, transport: cluster.client.transport });
   const reader = new LineReader();
   const lines: string[] = [];
+  const timeout = new AbortController();
+  const cancelTimeout = cluster.clock.after(tailTimeoutMs, () => timeout.abort());
   try {
     // Following waits for the last lines, which can reach the log after the Run has ended.
     for await (const item of await logs
       .getLogs(cluster.namespace, run, { tailLines, follow: true })
-      .stream(cluster.env.interrupted)) {
+      .stream(AbortSignal.any([cluster.env.interrupted, timeout.signal]))) {
       if (item.stream === "system") continue;
       const { number, text } = reader.read(item);
       lines[number - 1] = text;
     }
   } catch {
-    return [];
+    // The lines so far are still useful.
+  } finally {
+    cancelTimeout();
   }
   return lines.slice(-tailLines);
 }
