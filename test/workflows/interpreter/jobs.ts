@@ -185,8 +185,18 @@ function* withSlot({ run, limits, isCancelled, isHeld }: Instance, work: Task<Jo
   if (isCancelled()) return interrupted;
   for (const limit of limits) limit.free--;
   const result = yield* work;
-  for (const limit of limits) limit.free++;
+
+  for (const limit of limits) {
+    if (limit === run.slots && Number.isFinite(limit.free)) run.time.spawn(releaseRunSlot(run));
+    else limit.free++;
+  }
   return result;
+}
+
+/** The dependents of the job that has ended can become ready before its slot is taken again. */
+function* releaseRunSlot({ time, slots }: RunState): Task {
+  yield time.possibleLatency(1);
+  slots.free++;
 }
 
 function* runInGroup(instance: Instance): Task<JobResult> {
