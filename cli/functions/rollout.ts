@@ -2,6 +2,7 @@
 import { type Command, Option } from "commander";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { DeletedError } from "#kube/watch-object.ts";
+import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { RolloutOptions } from "#sdk/functions/manage.ts";
 import { FunctionNotReadyError } from "#sdk/functions/rollout.ts";
 import { LineReader } from "#sdk/logs/line-reader.ts";
@@ -22,7 +23,7 @@ export interface RolloutFlags extends ClusterFlags {
 const tailLines = 20;
 
 /** How long the report of a failed replica waits for those lines. */
-const tailTimeoutMs = 10_000;
+const tailTimeoutSeconds = 10;
 
 /** A rollout that is waiting for the same reason for this long gets a progress message. */
 const quietMs = 2000;
@@ -124,21 +125,19 @@ async function logTail(run: string, cluster: ClusterContext): Promise<string[]> 
   const logs = createLogs({ ...cluster, transport: cluster.client.transport });
   const reader = new LineReader();
   const lines: string[] = [];
-  const timeout = new AbortController();
-  const cancelTimeout = cluster.clock.after(tailTimeoutMs, () => timeout.abort());
-  try {
+
+  async function read(signal: AbortSignal | undefined): Promise<void> {
     // Following waits for the last lines, which can reach the log after the Run has ended.
-    for await (const item of await logs
-      .getLogs(cluster.namespace, run, { tailLines, follow: true })
-      .stream(AbortSignal.any([cluster.env.interrupted, timeout.signal]))) {
+    const request = logs.getLogs(cluster.namespace, run, { tailLines, follow: true });
+    for await (const item of await request.stream(signal)) {
       if (item.stream === "system") continue;
       const { number, text } = reader.read(item);
       lines[number - 1] = text;
     }
-  } catch {
-    // The lines so far are still useful.
-  } finally {
-    cancelTimeout();
   }
+
+  const limit = { timeoutSeconds: tailTimeoutSeconds, signal: cluster.env.interrupted };
+  const keepLinesSoFar = async () => {};
+  await withTimeout(limit, cluster.clock, read, keepLinesSoFar).catch(keepLinesSoFar);
   return lines.slice(-tailLines);
 }
