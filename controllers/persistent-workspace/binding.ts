@@ -54,25 +54,33 @@ function podByHash({ workspace, candidates }: BindingState): Pod | undefined {
   return sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
 }
 
+interface UnboundStatus {
+  readonly reason: UnboundReason;
+  readonly message: string;
+}
+
+/** The workspace of every job starts like this, so the write is only worth replacing an earlier reason. */
+function waitForFirstRun(workspace: PersistentWorkspace, status: WorkspaceFields): UnboundStatus | undefined {
+  if (isOfJob(workspace) && status.reason === undefined) return undefined;
+  return { reason: "WaitingForFirstRun", message: "the workspace gets its Pod when its first Run can start" };
+}
+
 /** Returns undefined if there is nothing to report. */
-export function whyUnbound(
-  state: BindingState & ReconcileTime,
-  status: WorkspaceFields,
-): { reason: UnboundReason; message: string } | undefined {
+export function whyUnbound(state: BindingState & ReconcileTime, status: WorkspaceFields): UnboundStatus | undefined {
   const { workspace, candidates, runtimeExists, activeRuns, dedicated } = state;
   const { runtime } = workspace.spec;
   if (dedicated !== undefined) {
-    const { message, isQueued } = podProgress(dedicated, state);
+    const { problems, message, isQueued } = podProgress(dedicated, state);
     if (message === undefined) return undefined;
+    // The pool reserves a Pod only when a Run refers to the workspace.
+    const isUnclaimed = dedicated.set === undefined && activeRuns === 0;
+    if (isUnclaimed && problems.length === 0) return waitForFirstRun(workspace, status);
     return { reason: isQueued ? "InsufficientCapacity" : "NoReadyRuntimePods", message };
   }
   if (!runtimeExists && candidates.length === 0)
     return { reason: "RuntimeNotFound", message: `there is no Runtime ${runtime}` };
-  if (awaitsFirstRun(workspace) && (candidates.length > 0 || activeRuns === 0)) {
-    // The workspace of every job starts like this, so the write is only worth replacing an earlier reason.
-    if (isOfJob(workspace) && status.reason === undefined) return undefined;
-    return { reason: "WaitingForFirstRun", message: "the workspace gets its Pod when its first Run can start" };
-  }
+  if (awaitsFirstRun(workspace) && (candidates.length > 0 || activeRuns === 0))
+    return waitForFirstRun(workspace, status);
   if (candidates.length > 0 && !candidates.some((pod) => hasSpace(pod, workspace)))
     return {
       reason: "InsufficientCapacity",

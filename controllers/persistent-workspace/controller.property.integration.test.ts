@@ -83,22 +83,23 @@ test("the workspaces of jobs are bound only when their Runs are nominated, howev
     expect(bound.map(({ metadata }) => metadata.name)).toEqual(nominated);
   }));
 
-test.each([{}, { mode: "DedicatedPod" as const }])(
-  "a waiting workspace with %j reports at once whether its Runtime exists",
-  (more) =>
-    forAllWithFixture(fc.array(fc.boolean(), { minLength: 3 }), 2, async (history, { plane }) => {
-      await plane.create(persistentWorkspaces, { ...workspace, spec: { ...workspace.spec, ...more } });
-      await start(plane);
-      // A new dedicated workspace reports no wait while the pool reserves its Pod.
-      await plane.elapse(2000);
-      for (const exists of history) {
-        if (await plane.find(runtimes, "bash")) await plane.client.of(runtimes).delete(named("bash"));
-        if (exists)
-          await plane.create(runtimes, { metadata: named("bash"), spec: { template, isolatedPods: { max: 1 } } });
-        await plane.settle();
-        expect((await statusIn(plane))?.reason).toBe(exists ? "NoReadyRuntimePods" : "RuntimeNotFound");
-      }
-    }),
+test.each([
+  [{}, "NoReadyRuntimePods"],
+  [{ mode: "DedicatedPod" as const }, "WaitingForFirstRun"],
+])("a waiting workspace with %j reports at once whether its Runtime exists", (more, reason) =>
+  forAllWithFixture(fc.array(fc.boolean(), { minLength: 3 }), 2, async (history, { plane }) => {
+    await plane.create(persistentWorkspaces, { ...workspace, spec: { ...workspace.spec, ...more } });
+    await start(plane);
+    // A new dedicated workspace reports no wait while the pool reserves its Pod.
+    await plane.elapse(2000);
+    for (const exists of history) {
+      if (await plane.find(runtimes, "bash")) await plane.client.of(runtimes).delete(named("bash"));
+      if (exists)
+        await plane.create(runtimes, { metadata: named("bash"), spec: { template, isolatedPods: { max: 1 } } });
+      await plane.settle();
+      expect((await statusIn(plane))?.reason).toBe(exists ? reason : "RuntimeNotFound");
+    }
+  }),
 );
 
 const uses = fc.record({

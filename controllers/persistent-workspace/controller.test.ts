@@ -88,6 +88,27 @@ async function agentCleansUp() {
   await plane.settle();
 }
 
+test("a workspace stops reporting a queue when the Runtime's last isolated Pod is removed", async () => {
+  const { metadata, spec } = await pool();
+  const isolated = await plane.create(replicaSets, {
+    metadata: {
+      name: "isolated",
+      namespace,
+      labels: { ...metadata.labels, [labels.isolation]: "Pod" },
+      ownerReferences: metadata.ownerReferences ?? [],
+    },
+    spec,
+  });
+  await workspace({ mode: "DedicatedPod" });
+  await run("a");
+  await plane.elapse(3000);
+  expect((await read())?.status?.reason).toBe("InsufficientCapacity");
+
+  await plane.client.of(replicaSets).delete(isolated.metadata);
+  await plane.settle();
+  expect((await read())?.status?.reason).toBe("NoReadyRuntimePods");
+});
+
 test("the short steps of a job do not write its workspace, and the end of the job records the last use", async () => {
   await pod("p", await pool());
   const owner = await plane.create(workflowRuns, {

@@ -119,6 +119,8 @@ export function createPersistentWorkspace(
     for (const set of [old, next]) wakeClaimant(set);
     // Its Pods belonged to no pool until it was observed.
     if (old === undefined && next !== undefined) wakeUnbound(runtimeOf(next));
+    // Workspaces are queued only while the Runtime has isolated Pods.
+    if (old !== undefined && next === undefined && isIsolated(old)) wakeUnbound(runtimeOf(old));
   });
   informers.runtimes.onChange((old, next) => {
     if (old !== undefined && next !== undefined && old.spec.saveWorkspaces === next.spec.saveWorkspaces) {

@@ -4,7 +4,7 @@
  */
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
-import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { persistentWorkspaces, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { namespace, SimulatedCluster } from "./cluster.ts";
 import { createFaultFreeSimulation } from "./fault-free.ts";
 import { actionRules } from "./rules/actions.ts";
@@ -42,6 +42,16 @@ test("a run reports that its Batch has no Pod, until the Runtime is scaled up", 
   await cluster.user.of(runtimes).patch({ name: "bash", namespace }, { spec: { replicas: 1 } });
   await simulation.elapse(20_000);
   expect(cluster.object(workflowRuns, "w")?.status?.waiting).toBeUndefined();
+});
+
+test("the workspace of an isolated job reports no shortage while the job waits at its first gate", async () => {
+  using simulation = await createFaultFreeSimulation({ isolatedPods: { max: 2 } }, 10);
+  const { cluster } = simulation;
+  const steps = [{ suspend: {} }, { run: "sim lasts 10" }];
+  const jobs = { a: { "runs-on": "bash", isolation: "Pod" as const, steps } };
+  await cluster.user.of(workflowRuns).create({ metadata: { name: "w", namespace }, spec: { jobs } });
+  await simulation.elapse(20_000);
+  expect(cluster.objects(persistentWorkspaces).map(({ status }) => status?.reason)).toEqual([undefined]);
 });
 
 test("a finished simulation is garbage-collected, so that a thread can run thousands", async () => {

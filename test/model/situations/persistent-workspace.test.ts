@@ -138,16 +138,18 @@ const withService = (image: string, ageMs = 2000): ObservedPod["workspace"] => (
 });
 
 /** By default, the workspace has the service `db`, and its ReplicaSet has no Pod yet. */
+const observedPod = (objects: Partial<ObservedPod>): ObservedPod => ({
+  workspace: withService("redis"),
+  runtime: { ...runtime, spec: { ...runtime.spec, isolatedPods: { allowedImages: ["redis"], max: 3 } } },
+  hasContainers: true,
+  set: makeReplicaSet(),
+  pod: undefined,
+  ...objects,
+});
+
 function dedicated(objects: Partial<ObservedPod>, expected: Expected, ...problems: PodProblem[]): Case {
-  const defaults = {
-    workspace: withService("redis"),
-    runtime: { ...runtime, spec: { ...runtime.spec, isolatedPods: { allowedImages: ["redis"], max: 3 } } },
-    hasContainers: true,
-    set: makeReplicaSet(),
-    pod: undefined,
-  };
   return situation(
-    { candidates: [], dedicated: { ...defaults, ...objects } },
+    { candidates: [], dedicated: observedPod(objects) },
     { ...expected, POD_FAILED: problems.length > 0 && { problems, now } },
   );
 }
@@ -229,9 +231,13 @@ testObservers("persistent-workspace", {
       { set: undefined, workspace: withService("redis", 1999) },
       { BIND: false },
     ),
-    "the pool has no dedicated Pod left": dedicated(
-      { set: undefined, hasIsolatedPods: true },
-      noPod("InsufficientCapacity", "waiting for an isolated Pod; Runtime bash allows 3 in isolatedPods.max"),
+    "no Run needs its dedicated Pod yet": dedicated({ set: undefined, hasIsolatedPods: true }, awaitsRun),
+    "the pool has no dedicated Pod left": situation(
+      { candidates: [], activeRuns: 1, dedicated: observedPod({ set: undefined, hasIsolatedPods: true }) },
+      {
+        ...noPod("InsufficientCapacity", "waiting for an isolated Pod; Runtime bash allows 3 in isolatedPods.max"),
+        USE: { activeRuns: 1, now },
+      },
     ),
     "its dedicated Pod is being created": dedicated({}, starting),
     "its dedicated Pod is ready": dedicated({ pod: pod() }, {}),
