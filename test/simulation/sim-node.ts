@@ -197,6 +197,8 @@ export class SimNode {
     );
     this.#agents.push(agent);
     agent.start().catch((error: unknown) => {
+      // `releaseAgents` aborts the start of an agent whose process ended before it had started.
+      if (!proc.alive) return;
       cluster.report("an agent starts", proc.name, String(error));
       proc.end();
     });

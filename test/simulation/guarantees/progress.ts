@@ -15,6 +15,7 @@ import {
   jobsOf,
   needsOf,
   ownerOf,
+  stepsOf,
 } from "./views.ts";
 
 /** The simulation does not wait for a timeout that is further away, in milliseconds. */
@@ -87,6 +88,9 @@ function workWaits(cluster: SimulatedCluster, workflowRun: WorkflowRun, job: Job
   if (step?.spec.suspend !== undefined) return step.status.phase === "Suspended";
   const run = cluster.object(runs, step?.status.runName ?? "");
   if (isSuspended(cluster, workflowRun) && (run === undefined || run.status?.completionTime !== undefined)) return true;
+  // Cleanup has a time limit, unless the job's saved files are on their way to another Pod.
+  const isCleaningUp = [job, ...stepsOf(cluster, job)].some(({ status }) => status.phase === "Stopping");
+  if (isCleaningUp && !isSuspended(cluster, workflowRun) && job.status.savedFiles === undefined) return false;
   // A lost workspace never returns, so a step may wait only for a workspace that has not had a Pod yet.
   const workspace = cluster
     .objects(persistentWorkspaces)
