@@ -36,6 +36,18 @@ const job = (attempt: number, runName?: string, rest: Partial<JobStatus> = {}): 
 const failed = (...numbers: number[]): JobAttempt[] =>
   numbers.map((number) => ({ number, phase: "Failed", startTime: at(number) }));
 
+const ended = (number: number, seconds: number): JobAttempt => ({
+  number,
+  phase: "Failed",
+  startTime: at(0),
+  completionTime: at(seconds),
+});
+
+const continued = (run: WorkflowRun): WorkflowRun => ({
+  ...run,
+  status: { phase: "Running", ...run.status, attempt: 3 },
+});
+
 const cases: Record<
   string,
   {
@@ -154,6 +166,30 @@ const cases: Record<
       "call (attempt 1)/mid (attempt 1)/test m0 *",
       "call (attempt 1)/mid (attempt 2)/test m1 *",
       "call (attempt 2)/mid/test m2",
+    ],
+  },
+  "the steps of a called run that a Retry has continued are listed in the caller's attempt in which they ran": {
+    jobs: { call: { phase: "Running", attempt: 3, workflowRunName: "c", attempts: [ended(1, 10), ended(2, 20)] } },
+    family: {
+      workflowRuns: [
+        child(
+          continued(
+            aWorkflowRun("c", {
+              a: job(3, "a3", { attempts: [ended(1, 9), ended(2, 20)] }),
+              b: job(1, "b1", { phase: "Succeeded", completionTime: at(10) }),
+            }),
+          ),
+          "ci",
+          { job: "call", attempt: 1 },
+        ),
+      ],
+      runs: [1, 2].map((attempt) => child(aRun(`a${attempt}`, undefined), "c", { job: "a", attempt, step: "test" })),
+    },
+    want: [
+      "call (attempt 1)/a (attempt 1)/test a1 *",
+      "call (attempt 1)/b/test b1",
+      "call (attempt 2)/a (attempt 2)/test a2 *",
+      "call (attempt 3)/a (attempt 3)/test a3",
     ],
   },
   "an object that only resembles a child is ignored": {

@@ -4,6 +4,7 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { hasEnded, isUnconfirmed } from "#api/workflows/phases.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
+import { parseTime } from "#util/time.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { printable } from "../text.ts";
@@ -53,14 +54,18 @@ export interface StepRuns {
 export function stepRuns(run: WorkflowRun, family: Family, order?: readonly string[]): StepRuns {
   const steps: StepRun[] = [];
   const missingAttempts: string[] = [];
-  collect(run, { family, steps, missingAttempts, path: [], earlier: false }, order);
+  collect(run, { family, steps, missingAttempts, callersAt: () => [], earlier: false }, order);
+  // The steps of a continued call were collected job by job, across the attempts of the caller.
+  const ordered = [...Map.groupBy(steps, ({ job }) => job).values()].flatMap((ofJob) =>
+    ofJob.toSorted((a, b) => a.attempt - b.attempt),
+  );
 
   const missingCalls = Object.entries(run.status?.jobs ?? {}).flatMap(([job, status]) =>
     status.origin && status.workflowRunName && !adoptedCallOf(status, family)
       ? { job, origin: status.origin.name }
       : [],
   );
-  return { steps, missingAttempts: [...new Set(missingAttempts)], missingCalls };
+  return { steps: ordered, missingAttempts: [...new Set(missingAttempts)], missingCalls };
 }
 
 /** The owner and the labels of an adopted call refer to the earlier run, so only its name identifies it. */
@@ -75,14 +80,21 @@ export function hasEarlierAttempts({ status }: WorkflowRun): boolean {
   );
 }
 
+/** One attempt of a job. */
+interface Position {
+  readonly job: string;
+  readonly attempt: number;
+  /** The job's part of a path. */
+  readonly name: string;
+}
+
 interface Walk {
   readonly family: Family;
   readonly steps: StepRun[];
   readonly missingAttempts: string[];
-  readonly path: readonly string[];
+  /** Returns the calling jobs, outermost first, of work that ended at the given time or has not ended. */
+  readonly callersAt: (endTime?: string) => readonly Position[];
   readonly earlier: boolean;
-  /** The top-level job and its attempt. Absent at the top level. */
-  readonly top?: { readonly job: string; readonly attempt: number };
   readonly origin?: string | undefined;
 }
 
@@ -114,16 +126,20 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
 
 /** Only a top-level run adopts jobs, and an adopted job is always in its first attempt. */
 function collectAdoptedCall(id: string, status: Partial<JobStatus>, walk: Walk): void {
-  const called = walk.top === undefined ? adoptedCallOf(status, walk.family) : undefined;
+  const called = walk.callersAt().length === 0 ? adoptedCallOf(status, walk.family) : undefined;
   if (called === undefined) return;
-  collect(called, { ...walk, path: [id], top: { job: id, attempt: 1 }, origin: status.origin?.name });
+  collect(called, { ...walk, callersAt: () => [{ job: id, attempt: 1, name: id }], origin: status.origin?.name });
 }
 
 /** Collects the step Runs of every attempt of one job. */
 function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreated }: Children, walk: Walk): void {
-  const { steps, path } = walk;
+  const { steps } = walk;
   const status = run.status?.jobs?.[id];
   const current = status === undefined ? undefined : (status.attempt ?? 1);
+  const positionsOf = (attempt: number): [...Position[], Position] => [
+    ...walk.callersAt(endTimeOf(status, attempt)),
+    { job: id, attempt, name: attempt > 1 || attempt !== current ? attemptName(id, attempt) : id },
+  ];
   const titled = status?.steps?.filter(({ title }) => title !== undefined);
   const titles = new Map(titled?.map((step) => [step.name, printable(displayStepName(step))]));
   // After a Retry from the failed step, the status also names Runs of earlier attempts, which are listed there.
@@ -137,16 +153,18 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
     if (current !== undefined && attempt > current && id === groupOf(id) && !hasEnded(run.status?.phase ?? "Pending"))
       continue;
     const earlier = walk.earlier || attempt !== current;
-    const name = attempt > 1 || attempt !== current ? attemptName(id, attempt) : id;
-    const top = walk.top ?? { job: id, attempt };
+    const positions = positionsOf(attempt);
+    const path = positions.map(({ name }) => name);
+    const [top] = positions;
     const origin = walk.origin ?? status?.origin?.name;
     const add = ({ runName, step, unconfirmed }: StartedStep) => {
-      const label = [...path, name, titles.get(step) ?? step].join("/");
+      const label = [...path, titles.get(step) ?? step].join("/");
       steps.push({
         runName,
-        path: [...path, name, step],
+        path: [...path, step],
         label,
-        ...top,
+        job: top.job,
+        attempt: top.attempt,
         earlier,
         unconfirmed,
         ...(attempt !== current && !walk.earlier && currentNames.has(runName) && { kept: true }),
@@ -159,12 +177,29 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
         ? currentSteps.filter(({ runName }) => !earlierNames.has(runName))
         : runs.filter(isOf).toSorted(byStart).map(startedStepOf);
     for (const step of started) add(step);
-    for (const { object } of path.length + 1 < maxLevels ? workflowRuns.filter(isOf) : []) {
+    for (const { object } of path.length < maxLevels ? workflowRuns.filter(isOf) : []) {
       // For the current attempt, the status names the authoritative child.
       if (attempt === current && status?.workflowRunName !== object.metadata.name) continue;
-      collect(object, { ...walk, path: [...path, name], earlier, top });
+      const callersAt = (endTime?: string) => positionsOf(attemptAt(status, object, endTime) ?? attempt);
+      collect(object, { ...walk, callersAt, earlier });
     }
   }
+}
+
+function endTimeOf(job: JobStatus | undefined, attempt: number): string | undefined {
+  if (attempt === (job?.attempt ?? 1)) return job?.completionTime;
+  return job?.attempts?.find(({ number }) => number === attempt)?.completionTime;
+}
+
+/** Returns the earlier attempt of a calling job in which work of its continued run ended, if there is one. */
+function attemptAt(
+  caller: JobStatus | undefined,
+  called: WorkflowRun,
+  endTime: string | undefined,
+): number | undefined {
+  const time = parseTime(endTime);
+  if (time === undefined || (called.status?.attempt ?? 1) === 1) return undefined;
+  return caller?.attempts?.find(({ completionTime }) => time <= (parseTime(completionTime) ?? 0))?.number;
 }
 
 /** Records the attempts of a job that started and have no Runs now. */
@@ -172,13 +207,15 @@ function collectMissingAttempts(
   jobs: Readonly<Record<string, JobStatus>>,
   id: string,
   children: Children["asCreated"],
-  { missingAttempts, path }: Walk,
+  { missingAttempts, callersAt }: Walk,
 ): void {
   const status = jobs[id];
   // A job with `batch` has no Runs that could be missing.
   if ((status?.batchName ?? jobs[`${id}.0`]?.batchName) !== undefined) return;
   const { attempts = [], former = [] } = status ?? {};
-  for (const { number } of [...attempts, ...former.flatMap((instance) => instance.attempts)].filter(hasRun)) {
+  const recorded = [...attempts, ...former.flatMap((instance) => instance.attempts)];
+  for (const { number, completionTime } of recorded.filter(hasRun)) {
+    const path = callersAt(completionTime).map(({ name }) => name);
     const hasChild = children.some((child) => groupOf(child.job) === groupOf(id) && covers(child, number));
     if (!hasChild) missingAttempts.push([...path, attemptName(groupOf(id), number)].join("/"));
   }

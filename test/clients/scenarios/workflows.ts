@@ -135,6 +135,31 @@ export const scenarios: Scenarios = {
     });
   },
 
+  async "the log of a retried call shows each step in the attempt in which it ran"(context) {
+    const { client, admin, runtime, unique, usesGateway } = context;
+    const inner = unique("inner");
+    const outer = unique("outer");
+    const report = `echo report; test ${expression("run.attempt")} -gt 1`;
+    await store(admin, inner, {
+      jobs: {
+        load: { "runs-on": runtime, steps: [{ name: "run", run: "echo load" }] },
+        report: { "runs-on": runtime, needs: ["load"], steps: [{ name: "run", run: report }] },
+      },
+    });
+    await store(admin, outer, { jobs: { call: { uses: inner } } });
+    const { name } = await client.runWorkflow(outer);
+    await client.retryWorkflowRun(name);
+    await client.waitForWorkflowRun(name);
+
+    const lines = Array.fromAsync(client.workflowRunLogs(name));
+    if (usesGateway) return expect(lines).rejects.toMatchObject({ name: "NoClusterError" });
+    expect((await lines).filter(({ stream }) => stream === "stdout").map(({ step }) => step)).toEqual([
+      ["call (attempt 1)", "load", "run"],
+      ["call (attempt 1)", "report (attempt 1)", "run"],
+      ["call (attempt 2)", "report (attempt 2)", "run"],
+    ]);
+  },
+
   async "an uploaded folder and file reach a called Workflow, whose artifact is returned"(context) {
     const { client, admin, runtime, unique, directory, shell } = context;
     await shell("mkdir data; echo 1,2 > data/a.csv; echo '*.csv' > data/.gitignore; echo K=1 > data/.env; : > empty");

@@ -14,6 +14,7 @@ from .sync_concurrency import sleep
 from .sync_logs import require_logs
 from .sync_objects import list_all
 from .errors import StatusError, TransportError
+from .job_attempts import Caller, Job, Position
 from .requests import Request, resource_path
 from .workflows import ENDED, LABELS, StepLogLine, is_from_archive, jobs_of
 
@@ -23,7 +24,7 @@ POLL_SECONDS = 0.5
 @dataclass(frozen=True)
 class _Step:
     run: str
-    path: tuple[str, ...]
+    position: Position
     has_ended: bool
     may_not_exist: bool = False
     """The status names a Run before the Run is created."""
@@ -47,7 +48,7 @@ class WorkflowLog:
         self._from_archive = is_from_archive(run)
         while True:
             is_last = not follow or run.get("status", {}).get("phase") in ENDED
-            for step in self._steps_of(run, ()):
+            for step in self._steps_of(run):
                 if step.run not in self._complete:
                     for line in self._new_lines(step, is_last):
                         yield line
@@ -79,7 +80,7 @@ class WorkflowLog:
                 request = requests.logs(self._api.namespace, step.run, False, self._cursors.get(step.run, "start"))
                 page = self._api.json_once(request)
                 for line in filter(None, map(requests.log_line, page["items"])):
-                    yield StepLogLine(**vars(line), step=step.path)
+                    yield StepLogLine(**vars(line), step=step.position.path)
                 self._cursors[step.run] = page["cursor"]
                 if not page["items"]:
                     break
@@ -96,43 +97,53 @@ class WorkflowLog:
                 return
             # The logs of the other steps are still worth reading.
             self._complete.add(step.run)
-            yield StepLogLine(stream="system", message=f"the output cannot be read: {error}", step=step.path)
+            yield StepLogLine(stream="system", message=f"the output cannot be read: {error}", step=step.position.path)
         if step.has_ended:
             self._complete.add(step.run)
 
-    def _steps_of(self, run: Mapping[str, Any], callers: tuple[str, ...], adopted_from: str | None = None) -> list[_Step]:
+    def _steps_of(self, run: Mapping[str, Any], caller: Caller | None = None, adopted_from: str | None = None) -> list[_Step]:
         """Returns the steps that have started, ordered by job, then attempt, then step."""
         steps: list[_Step] = []
-        for name, job in jobs_of(run).items():
-            attempt = job.get("attempt", 1)
-            origin = adopted_from or job.get("origin", {}).get("name")
-            for child in self._children_of(run) if attempt > 1 else []:
-                metadata, labels = child["metadata"], child["metadata"]["labels"]
-                if labels.get(f"{LABELS}/job") == name and _attempt_of(child) < attempt:
-                    path = (*callers, f"{name} (attempt {_attempt_of(child)})")
-                    if child["kind"] == "WorkflowRun":
-                        steps += self._steps_of(child, path)
-                    else:
-                        steps.append(_Step(metadata["name"], (*path, labels.get(f"{LABELS}/step", metadata["name"])), True))
-            path = (*callers, name if attempt == 1 else f"{name} (attempt {attempt})")
-            steps += [
-                _Step(one["runName"], (*path, step["name"]), one["phase"] in ENDED, "startTime" not in one, origin)
-                for step in job.get("steps", [])
+        for name, status in jobs_of(run).items():
+            job = Job(name, status, caller)
+            origin = adopted_from or status.get("origin", {}).get("name")
+            found = self._earlier_steps(run, job) + self._current_steps(job, origin)
+            # The steps of a continued call were found job by job, across the attempts of the caller.
+            steps += sorted(found, key=lambda step: step.position.attempt)
+        return steps
+
+    def _earlier_steps(self, run: Mapping[str, Any], job: Job) -> list[_Step]:
+        steps: list[_Step] = []
+        for child in self._children_of(run) if job.attempt > 1 else []:
+            name, labels = child["metadata"]["name"], child["metadata"]["labels"]
+            attempt = _attempt_of(child)
+            if labels.get(f"{LABELS}/job") != job.name or attempt >= job.attempt:
+                continue
+            if child["kind"] == "Run":
+                steps.append(_Step(name, job.position(attempt).of_step(labels.get(f"{LABELS}/step", name)), True))
+            elif name != job.status.get("workflowRunName"):
+                steps += self._steps_of(child, Caller(job, attempt, child))
+        return steps
+
+    def _current_steps(self, job: Job, origin: str | None) -> list[_Step]:
+        position = job.position(job.attempt)
+        if "workflowRunName" not in job.status:
+            return [
+                _Step(one["runName"], position.of_step(step["name"]), one["phase"] in ENDED, "startTime" not in one, origin)
+                for step in job.status.get("steps", [])
                 for one in (step, *step.get("steps", []))
                 if "runName" in one
             ]
-            if "workflowRunName" in job:
-                called = job["workflowRunName"]
-                try:
-                    # The earlier run can be archived while this run is still in the cluster.
-                    child = read_workflow_run(self._api, called) if origin else self._get(called)
-                    steps += self._steps_of(child, path, origin)
-                except StatusError as error:
-                    if error.code not in (403, 404):
-                        raise
-                    if origin and error.code == 404:
-                        steps.append(_Step(called, path, True, origin=origin, is_lost=True))
-        return steps
+
+        called = job.status["workflowRunName"]
+        try:
+            # The earlier run can be archived while this run is still in the cluster.
+            child = read_workflow_run(self._api, called) if origin else self._get(called)
+            return self._steps_of(child, Caller(job, job.attempt, child), origin)
+        except StatusError as error:
+            if error.code not in (403, 404):
+                raise
+            return [_Step(called, position, True, origin=origin, is_lost=True)] if origin and error.code == 404 else []
 
     def _children_of(self, run: Mapping[str, Any]) -> list[dict[str, Any]]:
         """Only the objects themselves record earlier attempts. They are listed again when another attempt starts."""
@@ -157,7 +168,7 @@ class WorkflowLog:
 def _lost_log(step: _Step) -> StepLogLine:
     reason = f"the job ran in WorkflowRun {step.origin}, which was deleted with its logs"
     message = f"the output cannot be read: {reason}; the job's outputs and artifacts are not affected"
-    return StepLogLine(stream="system", message=message, step=step.path)
+    return StepLogLine(stream="system", message=message, step=step.position.path)
 
 
 def _attempt_of(child: Mapping[str, Any]) -> int:
