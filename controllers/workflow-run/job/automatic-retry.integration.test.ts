@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 import { formatErrors } from "#workflows/compile/field-error.ts";
@@ -52,6 +53,39 @@ test.each<[string, number, JobSpec, (run: string) => Promise<unknown>]>([
   await decide(await startBelow(depth, innermost));
   await fixture.plane.elapse(5000);
   expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
+});
+
+async function requestCancellation(run: string): Promise<void> {
+  const name = (await jobStatus(run))?.steps?.[0]?.runName ?? "";
+  await fixture.plane.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Immediate" } } });
+}
+
+test("a cancelled step is not retried if its job times out before the program exits", async () => {
+  await startBelow(0, { ...job(["s"]), timeout: "1m" });
+  await requestCancellation("ci");
+  await fixture.plane.elapse(61_000);
+  await cancelStep("ci");
+  expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
+});
+
+test.each<[string, number, (run: string) => Promise<unknown>]>([
+  ["a cancelled step", 1, requestCancellation],
+  ["a stopped run", 1, (run) => fixture.requestAction(run, "Stop")],
+  ["nothing", 2, async () => {}],
+])("after %s, a call that times out before the program exits is in attempt %i", async (_, attempt, decide) => {
+  const store = (name: string, spec: WorkflowSpec) =>
+    fixture.plane.create(workflows, { metadata: { name, namespace }, spec });
+  await store("inner", { jobs: { a: job(["s"]) } });
+  await store("middle", { timeout: "1m", jobs: { a: { uses: "inner" } } });
+  await fixture.run("ci", { a: { uses: "middle", retry } });
+  await fixture.plane.elapse(2000);
+  const inner = (await jobStatus((await jobStatus())?.workflowRunName))?.workflowRunName ?? "";
+
+  await decide(inner);
+  await fixture.plane.elapse(61_000);
+  await cancelStep(inner);
+  await fixture.plane.elapse(5000);
+  expect((await jobStatus())?.attempt).toBe(attempt);
 });
 
 test("an ordinary failure is retried at every level", async () => {

@@ -44,8 +44,9 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
   result(child, job, isStopping) {
     const { status } = child;
     if (status === undefined || !hasEnded(status.phase) || awaitsNextAttempt(job, child)) return undefined;
-    // If the job is stopping, for example because of fail-fast, then it has stopped the child itself.
-    const wasStopped = status.shutdown !== undefined && !isStopping;
+    // A job that is stopping, for example because of fail-fast, has stopped the child itself. A timeout sets no `shutdown`.
+    const wasStoppedByJob = isStopping && job.reason !== "TimedOut";
+    const wasStopped = status.shutdown !== undefined && !wasStoppedByJob;
     const noRetry = wasStopped || Object.values(status.jobs ?? {}).some(wasInterrupted);
     return { ...status, succeeded: status.phase === "Succeeded", noRetry };
   },

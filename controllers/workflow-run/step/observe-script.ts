@@ -47,7 +47,11 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
     const taken = observeTaken(context, "Run", requested(context, status));
     return taken && { ...taken, runName: nextName(context, status) };
   },
-  CANCEL: (context, status) => requested(context, status) && observeCancel(context),
+  CANCEL(context, status) {
+    const child = requested(context, status);
+    // If someone else has cancelled the Run, the step must report that decision, so that no `retry` overrides it.
+    return child && ownedObject(child)?.spec.termination === undefined ? observeCancel(context) : undefined;
+  },
   TERMINATION_MISSING(context, status) {
     const run = ownedObject(requested(context, status));
     return run && run.spec.termination === undefined ? {} : undefined;
