@@ -21,6 +21,9 @@ export interface Comparison {
 /** The mean latency that comparisons assume for the test cluster. */
 export const clusterLatencyMs = 600;
 
+/** The number of timings that one search tries. */
+const maxTimings = 4000;
+
 /** The number of unrelated timings that are tried before the search also varies the closest timing. */
 const independentTimings = 30;
 
@@ -33,7 +36,6 @@ interface Candidate extends Comparison {
 
 interface SearchOptions extends TimingOptions {
   readonly latencyMs: number;
-  readonly maxTimings: number;
 }
 
 /**
@@ -42,10 +44,10 @@ interface SearchOptions extends TimingOptions {
  */
 export function compare(scenario: Scenario, outcomes: readonly AttemptOutcome[], latencyMs: number): Comparison {
   const actual = factsOf(outcomes);
-  const closest = search(scenario, actual, { latencyMs, maxTimings: 4000 });
+  const closest = search(scenario, actual, { latencyMs });
   const hasActions = runsOf(scenario).some(({ attempts }) => attempts.some(({ actions }) => actions?.length));
   if (closest.differences.length === 0 || !hasActions) return closest;
-  const atJobEnd = search(scenario, actual, { latencyMs, maxTimings: 400, actsAtJobEnd: true });
+  const atJobEnd = search(scenario, actual, { latencyMs, actsAtJobEnd: true });
   return atJobEnd.differences.length < closest.differences.length ? atJobEnd : closest;
 }
 
@@ -53,7 +55,7 @@ export function compare(scenario: Scenario, outcomes: readonly AttemptOutcome[],
  * Random timings rarely get several races right at once, so the search also varies the closest timing since its last
  * restart.
  */
-function search(scenario: Scenario, actual: Facts, { latencyMs, maxTimings, ...options }: SearchOptions): Comparison {
+function search(scenario: Scenario, actual: Facts, { latencyMs, ...options }: SearchOptions): Comparison {
   const random = new RandomStream(0, "timing");
   function predict(timing: RecordedTiming): Candidate {
     const { outcomes, applied } = interpret(scenario, (path) => timing.of(path), options);
