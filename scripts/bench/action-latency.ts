@@ -6,11 +6,9 @@ import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { withStatus } from "#api/status/with-status.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
-import type { BenchContext } from "./context.ts";
+import type { Target } from "./context.ts";
 import type { Table } from "./table.ts";
 import { median, repeat, timed } from "./timing.ts";
-
-type Target = Pick<BenchContext, "client" | "namespace">;
 
 interface Settings {
   readonly samples: number;

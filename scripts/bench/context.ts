@@ -26,6 +26,9 @@ export interface BenchContext {
   readonly nameOf: NameOf;
 }
 
+/** The namespace in which a benchmark creates its objects. */
+export type Target = Pick<BenchContext, "client" | "namespace">;
+
 const components =
   /kruntimes\.[cm]js (agent|executor|scheduler|controller|webhook|run-extension-api) |\/(kube-apiserver|etcd) /;
 export const componentOf = (command: string): string | undefined => components.exec(command)?.slice(1).find(Boolean);
@@ -65,9 +68,15 @@ export async function openBenchContext(
   };
 }
 
-async function countedWrites({ transport }: Client): Promise<number> {
+const writeLabels = /group="(?:kruntimes|events\.k8s)\.io".*verb="(?:POST|PUT|PATCH|DELETE)"/;
+
+const countedWrites = async (client: Client): Promise<number> => (await readRequestCounts(client))(writeLabels);
+
+/** Returns a function that sums the API server's requests whose labels in `apiserver_request_total` match a pattern. */
+export async function readRequestCounts({ transport }: Client): Promise<(labels: RegExp) => number> {
   const metrics = await transport.streamBytes?.({ method: "GET", path: "/metrics", accept: "text/plain" });
-  const counted =
-    /^apiserver_request_total\{.*group="(?:kruntimes|events\.k8s)\.io".*verb="(?:POST|PUT|PATCH|DELETE)".* (\S+)$/gm;
-  return [...(metrics ? await text(metrics) : "").matchAll(counted)].reduce((sum, [, count]) => sum + Number(count), 0);
+  const lines = (metrics ? await text(metrics) : "").split("\n");
+  const counters = lines.filter((line) => line.startsWith("apiserver_request_total{"));
+  return (labels) =>
+    counters.filter((line) => labels.test(line)).reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
 }

@@ -2,13 +2,12 @@
  * `npm run bench -- slots` compares the rate of trivial steps on few slots with their rate on many slots. The cluster
  * in KUBECONFIG needs the two-command installation. The jobs run on its Runtime `bash`, and on temporary copies.
  */
-import { text } from "node:stream/consumers";
 import type { Command } from "commander";
 import type { Client } from "#kube/resource.ts";
 import { wholeNumber } from "../options.ts";
-import { componentOf } from "./context.ts";
+import { componentOf, readRequestCounts, type Target } from "./context.ts";
 import { countCpu } from "./cpu.ts";
-import { readInstalledRuntime, type Target } from "./jobs/pools.ts";
+import { readInstalledRuntime } from "./jobs/pools.ts";
 import { runSpec } from "./jobs/workflow-runs.ts";
 import { createPool } from "./pool.ts";
 import { connectTo } from "./setup.ts";
@@ -87,11 +86,7 @@ async function measureRun(target: Target, runtime: string, jobCount: number): Pr
   return figures;
 }
 
-async function countRequests({ transport }: Client): Promise<Map<string, number>> {
-  const metrics = await transport.streamBytes?.({ method: "GET", path: "/metrics", accept: "text/plain" });
-  const lines = (metrics ? await text(metrics) : "").split("\n");
-  const counters = lines.filter((line) => line.startsWith("apiserver_request_total{"));
-  const total = (labels: RegExp) =>
-    counters.filter((line) => labels.test(line)).reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
+async function countRequests(client: Client): Promise<Map<string, number>> {
+  const total = await readRequestCounts(client);
   return new Map(Object.entries(countedRequests).map(([name, labels]) => [name, total(labels)]));
 }

@@ -2,7 +2,7 @@
 import { setTimeout } from "node:timers/promises";
 import { type Pod, pods } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import type { Target } from "../jobs/pools.ts";
+import type { Target } from "../context.ts";
 import { createTracker, type PhasedObject } from "../pool.ts";
 import type { Table } from "../table.ts";
 import { poll } from "../timing.ts";

@@ -3,7 +3,8 @@ import type { KubeObject } from "#api/meta.ts";
 import { networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { readInstalledRuntime, type Target } from "../jobs/pools.ts";
+import type { Target } from "../context.ts";
+import { readInstalledRuntime } from "../jobs/pools.ts";
 import { type ArgoSettings, argoWorkflows } from "./workflows.ts";
 
 /**

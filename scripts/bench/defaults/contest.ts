@@ -4,7 +4,7 @@ import { createInformer } from "#kube/informer.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { secondsOf } from "../argo/comparison.ts";
 import { type ArgoSettings, argoWorkflows } from "../argo/workflows.ts";
-import type { Target } from "../jobs/pools.ts";
+import type { Target } from "../context.ts";
 
 /** `fixed` is kruntimes with a pool of four slots, and `job` is a Kubernetes Job. */
 export const engines = ["kruntimes", "fixed", "job", "argo"] as const;

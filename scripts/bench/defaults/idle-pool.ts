@@ -5,7 +5,7 @@ import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { until } from "#test/integration/support/until.ts";
 import { podsWith, settle } from "../argo/comparison.ts";
-import type { Target } from "../jobs/pools.ts";
+import type { Target } from "../context.ts";
 import { poll } from "../timing.ts";
 import { type Sample, sample } from "./contest.ts";
 

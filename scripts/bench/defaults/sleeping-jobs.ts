@@ -2,8 +2,9 @@
 import { runtimes, workflowRuns } from "#api/resources.ts";
 import { settle } from "../argo/comparison.ts";
 import { type ArgoSettings, resources } from "../argo/workflows.ts";
+import type { Target } from "../context.ts";
 import { runAsKubernetesJobs } from "../jobs/kubernetes-jobs.ts";
-import { readInstalledRuntime, type Target } from "../jobs/pools.ts";
+import { readInstalledRuntime } from "../jobs/pools.ts";
 import { copies, type Workload } from "../jobs/workloads.ts";
 import { createPool, createTracker } from "../pool.ts";
 import { type Contest, type Sample, sample, sampleArgo } from "./contest.ts";

@@ -2,12 +2,10 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { runtimes } from "#api/resources.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
-import type { BenchContext } from "../context.ts";
+import type { Target } from "../context.ts";
 import { createPool } from "../pool.ts";
 import { runAsWorkflows } from "./workflow-runs.ts";
 import { podCount, slotsPerPod, type Workload } from "./workloads.ts";
-
-export type Target = Pick<BenchContext, "client" | "namespace">;
 
 interface InstalledRuntime {
   readonly image: string;

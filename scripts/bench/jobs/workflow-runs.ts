@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { until } from "#test/integration/support/until.ts";
-import type { BenchContext } from "../context.ts";
+import type { Target } from "../context.ts";
 import { poll, timed } from "../timing.ts";
 import type { SleepingJob, Workload } from "./workloads.ts";
 
@@ -23,7 +23,8 @@ function hasStartedAllJobs({ status }: WorkflowRun): boolean {
   return phases.length > 0 && phases.every((phase) => phase === "Running" || phase === "Succeeded");
 }
 
-type Target = Pick<BenchContext, "client" | "namespace">;
+/** A matrix of 2,000 steps takes more than ten minutes on four slots. */
+const timeoutMs = 3_600_000;
 
 /** Creates a WorkflowRun, and waits until it has succeeded or meets the condition. */
 export async function runSpec(
@@ -41,7 +42,7 @@ export async function runSpec(
   });
 
   const ref = { namespace, name: metadata.name };
-  const run = await until(client, workflowRuns, ref, (run) => condition(run) || hasEnded(run), 600_000);
+  const run = await until(client, workflowRuns, ref, (run) => condition(run) || hasEnded(run), timeoutMs);
   if (hasEnded(run) && run.status?.phase !== "Succeeded")
     throw new Error(`WorkflowRun "${metadata.name}" failed: ${JSON.stringify(run.status)}`);
 }
