@@ -1,7 +1,7 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { JobStatus } from "#api/kinds/workflow-run.ts";
 import { clip } from "#util/text.ts";
-import { endsQueued, unlessCleanupJob } from "../job/cancel.ts";
+import { endsQueued, type StopRequest, unlessCleanupJob } from "../job/cancel.ts";
 import { newJob } from "../job/machine.ts";
 import { repeat } from "../job/retry.ts";
 import {
@@ -95,6 +95,11 @@ function rename(fields: updates.JobFields, child: ChildName): updates.JobFields 
 function recordProgress(fields: updates.JobFields, { startTime, wait }: ChildProgress): updates.JobFields {
   const { reason: _reason, message: _message, ...rest } = fields;
   return { startTime, ...rest, ...wait };
+}
+
+/** Starts stopping the job. Sets noRetry if someone has already stopped its child. */
+function stopChild(fields: updates.JobFields, cause: StopRequest & { noRetry?: boolean }): updates.JobFields {
+  return { ...updates.stop(fields, cause), ...(cause.noRetry && { noRetry: true }) };
 }
 
 const child = followsChild({
@@ -215,7 +220,7 @@ export const jobWorkflowMachine = setup({
         NAME_TAKEN: child.NAME_TAKEN,
         CANCEL: {
           target: "Stopping",
-          ...unlessCleanupJob(updates.stop),
+          ...unlessCleanupJob(stopChild),
           description: "The workflow is stopping, and the child stops with it.",
           meta: { writer: "controller", reason: updates.jobCancelReasons },
         },

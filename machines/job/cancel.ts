@@ -20,6 +20,8 @@ export interface CancelFacts extends StopRequest, CleanupClock, Partial<Pick<IfR
   readonly cleanupUsedMs?: number;
   /** A second request, from the job's matrix or concurrency group. It also applies to cleanup jobs. */
   readonly otherRequest?: StopRequest;
+  /** Someone has already stopped the job's child WorkflowRun. */
+  readonly noRetry?: boolean;
 }
 
 type Cancel = CancelFacts & { readonly now: number };

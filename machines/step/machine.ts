@@ -38,7 +38,7 @@ export type StepEvent =
   | { type: "WORKSPACE_LOST"; message: string; continued?: boolean; now: number }
   /** The Run has no `spec.termination`. */
   | { type: "TERMINATION_MISSING" }
-  /** The step's parent asks it to stop. */
+  /** The step's parent asks it to stop, and nobody else has cancelled its Run. */
   | ({ type: "CANCEL" } & StepCancelFacts);
 
 /** `step` is the name of the step. */

@@ -55,6 +55,9 @@ test.each<[string, number, JobSpec, (run: string) => Promise<unknown>]>([
   expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
 });
 
+const store = (name: string, spec: WorkflowSpec) =>
+  fixture.plane.create(workflows, { metadata: { name, namespace }, spec });
+
 async function requestCancellation(run: string): Promise<void> {
   const name = (await jobStatus(run))?.steps?.[0]?.runName ?? "";
   await fixture.plane.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Immediate" } } });
@@ -71,10 +74,8 @@ test("a cancelled step is not retried if its job times out before the program ex
 test.each<[string, number, (run: string) => Promise<unknown>]>([
   ["a cancelled step", 1, requestCancellation],
   ["a stopped run", 1, (run) => fixture.requestAction(run, "Stop")],
-  ["nothing", 2, async () => {}],
+  ["no user action", 2, async () => {}],
 ])("after %s, a call that times out before the program exits is in attempt %i", async (_, attempt, decide) => {
-  const store = (name: string, spec: WorkflowSpec) =>
-    fixture.plane.create(workflows, { metadata: { name, namespace }, spec });
   await store("inner", { jobs: { a: job(["s"]) } });
   await store("middle", { timeout: "1m", jobs: { a: { uses: "inner" } } });
   await fixture.run("ci", { a: { uses: "middle", retry } });
@@ -84,6 +85,26 @@ test.each<[string, number, (run: string) => Promise<unknown>]>([
   await decide(inner);
   await fixture.plane.elapse(61_000);
   await cancelStep(inner);
+  await fixture.plane.elapse(5000);
+  expect((await jobStatus())?.attempt).toBe(attempt);
+});
+
+test.each<[string, number, (run: string) => Promise<unknown>]>([
+  ["a cancelled step", 1, requestCancellation],
+  ["a stopped run", 1, (run) => fixture.requestAction(run, "Stop")],
+  ["no user action", 2, async () => {}],
+])("after %s, a call whose matrix fails fast before the program exits is in attempt %i", async (_, attempt, decide) => {
+  await store("inner", { jobs: { a: job(["s"]) } });
+  await store("middle", { jobs: { a: { uses: "inner", strategy: { "fail-fast": true, matrix: { n: [1, 2] } } } } });
+  await fixture.run("ci", { a: { uses: "middle", retry } });
+  await fixture.plane.elapse(2000);
+  const { jobs } = await fixture.status((await jobStatus())?.workflowRunName ?? "");
+  const [first = "", second = ""] = ["a.0", "a.1"].map((id) => jobs?.[id]?.workflowRunName);
+
+  await decide(first);
+  await fixture.finish(second, "a", "s", "Failed");
+  await fixture.plane.elapse(2000);
+  await cancelStep(first);
   await fixture.plane.elapse(5000);
   expect((await jobStatus())?.attempt).toBe(attempt);
 });

@@ -41,10 +41,12 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
     const callInputs = inputsOf(context);
     return callInputs.ok && jsonEqual(callInputs.inputs, child.spec.inputs ?? {}) ? child.metadata.name : undefined;
   },
+  wasStopped: (child, job) => child.status?.shutdown !== undefined && !awaitsNextAttempt(job, child),
   result(child, job, isStopping) {
     const { status } = child;
     if (status === undefined || !hasEnded(status.phase) || awaitsNextAttempt(job, child)) return undefined;
-    // A job that is stopping, for example because of fail-fast, has stopped the child itself. A timeout sets no `shutdown`.
+    // Fail-fast and Stop set the child's `shutdown`, but a timeout does not. After a timeout, `shutdown` therefore
+    // means that someone else has stopped the child.
     const wasStoppedByJob = isStopping && job.reason !== "TimedOut";
     const wasStopped = status.shutdown !== undefined && !wasStoppedByJob;
     const noRetry = wasStopped || Object.values(status.jobs ?? {}).some(wasInterrupted);

@@ -221,6 +221,32 @@ testCombinations(
   },
 );
 
+testCombinations(
+  "who has stopped the called run of a job that must stop",
+  { wasStopped: booleans, state: ["running", "stopping", "timed out"] },
+  ({ wasStopped, state }) => {
+    const phase = state === "running" ? "Stopping" : "Failed";
+    const status: WorkflowRunStatus = { phase, ...(wasStopped && { shutdown: "Stop" }) };
+    const reason = state === "timed out" ? "TimedOut" : "Stopped";
+    const request = { reason: "Terminated", message: "why" } as const;
+    const run = { phase: "Stopping", ...request } as const;
+    return {
+      statechart,
+      status: {
+        phase: "Running",
+        attempt: 1,
+        workflowRunName: "child",
+        ...(state !== "running" && { ...stopping, reason }),
+      },
+      objects: { plan: planWith(call), run, observed: { children: named({ metadata, spec: {}, status }) } },
+      reports:
+        state === "running"
+          ? { CANCEL: { ...request, ...(wasStopped && { noRetry: true }), now } }
+          : { CHILD_ENDED: { ...(wasStopped && state === "timed out" && { noRetry: true }), now } },
+    };
+  },
+);
+
 const batchOf = (status: Batch["status"], spec: Partial<Batch["spec"]> = {}, more: Partial<Batch["metadata"]> = {}) =>
   named<Batch>({ metadata: { ...metadata, ...more }, spec: { runtime: "bash", ...spec }, ...(status && { status }) });
 const continued = { runAttempt: 2, attempt: 2, batch: { name: "child", attempt: 2 } };
