@@ -192,6 +192,45 @@ const cases: Record<
       "call (attempt 3)/a (attempt 3)/test a3",
     ],
   },
+  "the steps of a repeated matrix in a continued call are listed in the caller's attempt in which they ran": {
+    jobs: { call: { phase: "Running", attempt: 2, workflowRunName: "c", attempts: [ended(1, 10)] } },
+    family: {
+      workflowRuns: [
+        child(
+          continued(
+            aWorkflowRun("c", {
+              m: { phase: "Running", instances: 1, former: [{ id: "m.0", matrix: {}, attempts: [ended(1, 9)] }] },
+              "m.0": job(2, "m2"),
+            }),
+          ),
+          "ci",
+          { job: "call", attempt: 1 },
+        ),
+      ],
+      runs: [child(aRun("m1", undefined), "c", { job: "m.0", attempt: 1, step: "test" })],
+    },
+    want: ["call (attempt 1)/m.0 (attempt 1)/test m1 *", "call (attempt 2)/m.0 (attempt 2)/test m2"],
+  },
+  "the steps of a called run that has yet to follow a Retry are listed in the caller's earlier attempt": {
+    jobs: {
+      call: {
+        phase: "Running",
+        attempt: 2,
+        workflowRunName: "c",
+        attempts: [ended(1, 10)],
+        opened: { runAttempt: 2, attempt: 2, call: { name: "c", rootAttempt: 2 } },
+      },
+    },
+    family: {
+      workflowRuns: [
+        child(aWorkflowRun("c", { a: job(1, "a1", { phase: "Failed", completionTime: at(9) }) }), "ci", {
+          job: "call",
+          attempt: 1,
+        }),
+      ],
+    },
+    want: ["call (attempt 1)/a/test a1"],
+  },
   "an object that only resembles a child is ignored": {
     jobs: { build: job(2, "r2") },
     family: {

@@ -81,7 +81,7 @@ export function hasEarlierAttempts({ status }: WorkflowRun): boolean {
 }
 
 /** One attempt of a job. */
-interface Position {
+interface JobAttemptRef {
   readonly job: string;
   readonly attempt: number;
   /** The job's part of a path. */
@@ -93,7 +93,7 @@ interface Walk {
   readonly steps: StepRun[];
   readonly missingAttempts: string[];
   /** Returns the calling jobs, outermost first, of work that ended at the given time or has not ended. */
-  readonly callersAt: (endTime?: string) => readonly Position[];
+  readonly callersAt: (endTime?: string) => readonly JobAttemptRef[];
   readonly earlier: boolean;
   readonly origin?: string | undefined;
 }
@@ -136,8 +136,8 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
   const { steps } = walk;
   const status = run.status?.jobs?.[id];
   const current = status === undefined ? undefined : (status.attempt ?? 1);
-  const positionsOf = (attempt: number): [...Position[], Position] => [
-    ...walk.callersAt(endTimeOf(status, attempt)),
+  const attemptChainOf = (attempt: number): [...JobAttemptRef[], JobAttemptRef] => [
+    ...walk.callersAt(endTimeOf(run, id, attempt)),
     { job: id, attempt, name: attempt > 1 || attempt !== current ? attemptName(id, attempt) : id },
   ];
   const titled = status?.steps?.filter(({ title }) => title !== undefined);
@@ -153,9 +153,9 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
     if (current !== undefined && attempt > current && id === groupOf(id) && !hasEnded(run.status?.phase ?? "Pending"))
       continue;
     const earlier = walk.earlier || attempt !== current;
-    const positions = positionsOf(attempt);
-    const path = positions.map(({ name }) => name);
-    const [top] = positions;
+    const chain = attemptChainOf(attempt);
+    const path = chain.map(({ name }) => name);
+    const [top] = chain;
     const origin = walk.origin ?? status?.origin?.name;
     const add = ({ runName, step, unconfirmed }: StartedStep) => {
       const label = [...path, titles.get(step) ?? step].join("/");
@@ -180,15 +180,20 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
     for (const { object } of path.length < maxLevels ? workflowRuns.filter(isOf) : []) {
       // For the current attempt, the status names the authoritative child.
       if (attempt === current && status?.workflowRunName !== object.metadata.name) continue;
-      const callersAt = (endTime?: string) => positionsOf(attemptAt(status, object, endTime) ?? attempt);
+      const callersAt = (endTime?: string) => attemptChainOf(attemptAt(status, object, endTime) ?? attempt);
       collect(object, { ...walk, callersAt, earlier });
     }
   }
 }
 
-function endTimeOf(job: JobStatus | undefined, attempt: number): string | undefined {
-  if (attempt === (job?.attempt ?? 1)) return job?.completionTime;
-  return job?.attempts?.find(({ number }) => number === attempt)?.completionTime;
+function endTimeOf({ status }: WorkflowRun, id: string, attempt: number): string | undefined {
+  const job = status?.jobs?.[id];
+  if (job !== undefined && attempt === (job.attempt ?? 1)) return job.completionTime;
+
+  // A Retry that repeats a whole matrix moves the attempts of its instances to the matrix job.
+  const former = status?.jobs?.[groupOf(id)]?.former?.filter((instance) => instance.id === id) ?? [];
+  const attempts = [...(job?.attempts ?? []), ...former.flatMap((instance) => instance.attempts)];
+  return attempts.find(({ number }) => number === attempt)?.completionTime;
 }
 
 /** Returns the earlier attempt of a calling job in which work of its continued run ended, if there is one. */
@@ -198,7 +203,8 @@ function attemptAt(
   endTime: string | undefined,
 ): number | undefined {
   const time = parseTime(endTime);
-  if (time === undefined || (called.status?.attempt ?? 1) === 1) return undefined;
+  const isContinued = (called.status?.attempt ?? 1) > 1 || caller?.opened?.call?.name === called.metadata.name;
+  if (time === undefined || !isContinued) return undefined;
   return caller?.attempts?.find(({ completionTime }) => time <= (parseTime(completionTime) ?? 0))?.number;
 }
 

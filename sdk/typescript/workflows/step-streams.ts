@@ -39,8 +39,12 @@ export class StepStreams {
 
   /** Shows the output of earlier attempts, in order for each job. Resolves when all of it is shown. */
   async earlier(steps: readonly StepRun[]): Promise<void> {
+    // The steps of each job are ordered by attempt.
+    const lastAttempts = new Map(steps.map(({ job, attempt }) => [job, attempt]));
     for (const step of steps) {
-      if (!step.earlier || this.#streams.has(step.runName)) continue;
+      // A job that a continued call has kept is current in the called run, but it ran in an earlier attempt.
+      const isEarlier = step.earlier || step.attempt !== lastAttempts.get(step.job);
+      if (!isEarlier || this.#streams.has(step.runName)) continue;
       const next = this.#after(step);
       this.#before.set(step.job, next);
       this.#noteAttempt(step.job, step.attempt);

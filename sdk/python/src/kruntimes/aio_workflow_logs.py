@@ -103,8 +103,9 @@ class AsyncWorkflowLog:
     async def _steps_of(self, run: Mapping[str, Any], caller: Caller | None = None, adopted_from: str | None = None) -> list[_Step]:
         """Returns the steps that have started, ordered by job, then attempt, then step."""
         steps: list[_Step] = []
-        for name, status in jobs_of(run).items():
-            job = Job(name, status, caller)
+        jobs = jobs_of(run)
+        for name, status in jobs.items():
+            job = Job(name, status, caller, jobs.get(name.rpartition(".")[0], {}))
             origin = adopted_from or status.get("origin", {}).get("name")
             found = await self._earlier_steps(run, job) + await self._current_steps(job, origin)
             # The steps of a continued call were found job by job, across the attempts of the caller.

@@ -22,6 +22,8 @@ class Job:
     name: str
     status: Mapping[str, Any]
     caller: Caller | None
+    matrix_job: Mapping[str, Any]
+    """The status of the matrix job, if this job is one of its instances."""
 
     @property
     def attempt(self) -> int:
@@ -30,7 +32,9 @@ class Job:
     @property
     def end_times(self) -> dict[int, str]:
         """When the recorded attempts ended, oldest first."""
-        attempts = [*self.status.get("attempts", []), {**self.status, "number": self.attempt}]
+        # A Retry that repeats a whole matrix moves the attempts of its instances to the matrix job.
+        former = [one for instance in self.matrix_job.get("former", []) if instance["id"] == self.name for one in instance["attempts"]]
+        attempts = [*former, *self.status.get("attempts", []), {**self.status, "number": self.attempt}]
         return {one["number"]: one["completionTime"] for one in attempts if "completionTime" in one}
 
     def position(self, attempt: int) -> Position:
@@ -47,9 +51,14 @@ class Caller:
     attempt: int
     called: Mapping[str, Any]
 
+    @property
+    def is_continued(self) -> bool:
+        continued_name = self.job.status.get("opened", {}).get("call", {}).get("name")
+        return bool(self.called.get("status", {}).get("attempt", 1) > 1 or continued_name == self.called["metadata"]["name"])
+
     def position_at(self, end_time: str | None) -> Position:
         """A Retry can continue the called run, whose work then belongs to the attempt in which it ended."""
-        if end_time is None or self.called.get("status", {}).get("attempt", 1) == 1:
+        if end_time is None or not self.is_continued:
             return self.job.position(self.attempt)
         attempts = (number for number, time in self.job.end_times.items() if end_time <= time)
         return self.job.position(next(attempts, self.attempt))
