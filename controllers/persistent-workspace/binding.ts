@@ -59,7 +59,7 @@ interface UnboundStatus {
   readonly message: string;
 }
 
-/** The workspace of every job starts like this, so the write is only worth replacing an earlier reason. */
+/** Every job's workspace first waits for a Run, so it reports this reason only to replace an earlier reason. */
 function waitForFirstRun(workspace: PersistentWorkspace, status: WorkspaceFields): UnboundStatus | undefined {
   if (isOfJob(workspace) && status.reason === undefined) return undefined;
   return { reason: "WaitingForFirstRun", message: "the workspace gets its Pod when its first Run can start" };

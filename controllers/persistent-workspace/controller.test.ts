@@ -109,6 +109,18 @@ test("a workspace stops reporting a queue when the Runtime's last isolated Pod i
   expect((await read())?.status?.reason).toBe("NoReadyRuntimePods");
 });
 
+test("an old workspace reports no shortage while the pool reserves a Pod for its first Run", async () => {
+  await pool();
+  await workspace({ mode: "DedicatedPod" });
+  await plane.elapse(10_000);
+  await run("a");
+  await plane.settle();
+  expect((await read())?.status?.reason).toBe("WaitingForFirstRun");
+
+  await plane.elapse(3000);
+  expect((await read())?.status?.reason).toBe("NoReadyRuntimePods");
+});
+
 test("the short steps of a job do not write its workspace, and the end of the job records the last use", async () => {
   await pod("p", await pool());
   const owner = await plane.create(workflowRuns, {

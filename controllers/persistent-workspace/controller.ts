@@ -34,6 +34,7 @@ import {
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
+import { parseTime } from "#util/time.ts";
 import { hasDestination, needsDestination } from "./destination.ts";
 import { evictionRequestFor, watchEvictionRequests } from "./eviction.ts";
 import { isOfRunningJob, isPending } from "./jobs.ts";
@@ -250,12 +251,17 @@ export function createPersistentWorkspace(
       .byIndex("owner", set?.metadata.uid ?? "")
       .find((candidate) => !isDeleting(candidate) && !hasEnded(candidate));
     const hasIsolatedPods = informers.replicaSets.byIndex("runtime", keyOf(runtime)).some(isIsolated);
+    const [claimTime] = informers.runs
+      .byIndex("workspace", keyOf(workspace))
+      .flatMap(({ metadata }) => parseTime(metadata.creationTimestamp) ?? [])
+      .toSorted((a, b) => a - b);
     return {
       dedicated: {
         workspace,
         runtime,
         hasContainers,
         hasIsolatedPods,
+        claimTime,
         set,
         pod,
         replicaSetRejection: rejections.get(uid),

@@ -35,6 +35,8 @@ export interface ObservedPod {
   readonly pod: Pod | undefined;
   /** Whether the Runtime has any isolated Pod. Without one, the pool itself has a problem. */
   readonly hasIsolatedPods?: boolean;
+  /** When the oldest active Run of the workspace was created, in milliseconds since the epoch. */
+  readonly claimTime?: number | undefined;
   /** The response with which the API server has rejected the ReplicaSet. */
   readonly replicaSetRejection?: string | undefined;
 }
@@ -54,8 +56,8 @@ export function podProgress(observed: ObservedPod, { now, hasPassed }: Reconcile
       message: `Kubernetes rejected the isolated Pod: ${observed.replicaSetRejection}`,
     });
   if (set === undefined) {
-    const deadline = (parseTime(workspace.metadata.creationTimestamp) ?? 0) + reserveMs;
-    if (!hasPassed(deadline)) return { problems: [] };
+    const since = Math.max(parseTime(workspace.metadata.creationTimestamp) ?? 0, observed.claimTime ?? 0);
+    if (!hasPassed(since + reserveMs)) return { problems: [] };
     const { max } = isolatedPodsOf(runtime.spec);
     const limit = `Runtime ${runtime.metadata.name} allows ${max} in isolatedPods.max`;
     return {
