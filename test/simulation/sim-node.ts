@@ -197,8 +197,8 @@ export class SimNode {
     );
     this.#agents.push(agent);
     agent.start().catch((error: unknown) => {
-      // `releaseAgents` aborts the start of an agent whose process ended before it had started.
-      if (!proc.alive) return;
+      // `releaseAgents` aborts a start that has not finished.
+      if (!this.#agents.includes(agent)) return;
       cluster.report("an agent starts", proc.name, String(error));
       proc.end();
     });
