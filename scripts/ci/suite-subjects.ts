@@ -91,7 +91,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   ...clusterSuite(
     "large-artifacts",
     "{lib/stores,runtime/artifacts,runtime/agent/artifacts,sdk/typescript/artifacts}/**",
-    "docs/concepts/large-data.md",
+    "docs/{concepts/large-data,tasks/own-image}.md",
   ),
   ...clusterSuite(
     "placement",

@@ -2,16 +2,18 @@
  * Passes large data between jobs, on three nodes with the two-command installation. It needs 13 GiB of free disk space.
  */
 import { readdir, readFile } from "node:fs/promises";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { Client } from "#kube/resource.ts";
 import { readyPods } from "#test/cluster/platform.ts";
-import { adminClient, apply, kubectl, until } from "#test/cluster/support.ts";
+import { adminClient, apply, image, kubectl, until } from "#test/cluster/support.ts";
 import { install, uninstall } from "#test/cluster/two-command.ts";
 import { claimOf, ownCluster, type TestVolume, volumeFor } from "#test/cluster/volumes.ts";
 import { readLargeDataRecipe } from "#test/support/large-data-recipe.ts";
+import { PageShell, readTaskPage } from "#test/support/task-page.ts";
 
 const mebibyte = 2 ** 20;
 const gibibyte = 2 ** 30;
@@ -32,7 +34,7 @@ async function runToSuccess(name: string, spec: object): Promise<WorkflowRun["st
 }
 
 /** The file is sparse, which spares the producer's disk. The store and the consumer get every byte. */
-async function passFile(name: string, sizeBytes: number): Promise<void> {
+async function passFile(name: string, sizeBytes: number, producer = "producer"): Promise<void> {
   const file = '"$KRUNTIME_ARTIFACTS_DIR/model"';
   const write = `printf start > ${file}; truncate -s ${sizeBytes - 3} ${file}; printf end >> ${file}`;
   const read =
@@ -40,7 +42,7 @@ async function passFile(name: string, sizeBytes: number): Promise<void> {
   const artifacts = [{ from: "jobs.train.artifacts.model", path: "model" }];
   const status = await runToSuccess(name, {
     jobs: {
-      train: { "runs-on": "producer", steps: [{ run: write }] },
+      train: { "runs-on": producer, steps: [{ run: write }] },
       use: { "runs-on": "consumer", needs: "train", steps: [{ artifacts, run: read }] },
     },
   });
@@ -98,6 +100,21 @@ describe.runIf(ownCluster)("on the two-command installation", () => {
     for (const status of statuses) expect(status?.jobs?.count?.steps?.[0]?.outputs).toEqual({ rows: "1000" });
     expect(new Set(statuses.map((status) => status?.jobs?.extract?.outputs?.folder)).size).toBe(2);
     expect(await readdir(shared?.path ?? "")).toEqual([]);
+  });
+
+  test("the Runtime of the own-image page uses the installed store", { timeout: transferTimeoutMs }, async () => {
+    const programs = { kubectl: join(inject("programs"), "kubectl") };
+    await using shell = await PageShell.open(programs, { KUBECONFIG: inject("kubeconfig") });
+    const replacements = { "my-team": namespace, "registry.example.com/platform/tools:1": image("kruntimes-bash") };
+    const steps = await readTaskPage("own-image", replacements);
+    const storeStep = steps.findIndex((step) => step.kind === "setup" && step.script.includes("artifactStore"));
+    const store = steps[storeStep];
+    if (store?.kind !== "setup") expect.unreachable("the page has no commands for the store");
+
+    await shell.follow(steps.slice(0, storeStep));
+    await shell.run(store.script);
+    await passFile("own-image", mebibyte, "tools");
+    await shell.follow(steps.slice(storeStep));
   });
 
   test("a file of 6 GiB needs about as much memory as a file of 256 MiB", { timeout: transferTimeoutMs }, async () => {
