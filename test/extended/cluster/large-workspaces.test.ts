@@ -125,7 +125,8 @@ describe.runIf(ownCluster)("on the two-command installation", () => {
     url = `http://${host}:${(server.address() as AddressInfo).port}`;
     await downloadWheels();
     const runtimes = { python, bash: { replicas: 1 }, node: { enabled: false } };
-    namespace = await install("large", { runtimes: { runtimes } });
+    // An autoscaled pool would give the large job a separate Pod, without a neighbor.
+    namespace = await install("large", { runtimes: { autoscaling: { enabled: false }, runtimes } });
     await readyPods(client, namespace, "python", 1);
   });
 
