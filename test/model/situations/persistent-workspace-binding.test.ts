@@ -232,11 +232,12 @@ const reservations = fc.record({
   ),
   hasIsolatedPods: fc.boolean(),
   ageMs: oneOf(1999, 2000),
+  runAgeMs: oneOf(undefined, 1999, 2000, 2000),
   failure: oneOf("noReplicaSet", "noReplicaSet", "False", "True"),
 });
 
 test("persistent-workspace: the real observers show that a workspace is queued only while other work has the isolated Pods", () =>
-  forAllSituations(reservations, 200, ({ pool, hasIsolatedPods, ageMs, failure }) => {
+  forAllSituations(reservations, 200, ({ pool, hasIsolatedPods, ageMs, runAgeMs, failure }) => {
     const workspace = dedicatedWorkspace(false, ageMs);
     const set =
       failure === "noReplicaSet"
@@ -247,15 +248,21 @@ test("persistent-workspace: the real observers show that a workspace is queued o
       runtime: runtimeWith(pool.spec),
       hasContainers: true,
       hasIsolatedPods,
+      claimTime: runAgeMs === undefined ? undefined : now - runAgeMs,
       set,
       pod: undefined,
     };
 
     const reason = pool.max > 0 && hasIsolatedPods ? "InsufficientCapacity" : "NoReadyRuntimePods";
+    const activeRuns = runAgeMs === undefined ? 0 : 1;
+    const withoutReplicaSet =
+      runAgeMs === undefined
+        ? waits("WaitingForFirstRun", "first Run")
+        : runAgeMs >= 2000 && waits(reason, `allows ${pool.max} in`);
     const WAIT = {
-      noReplicaSet: ageMs >= 2000 && waits(reason, `allows ${pool.max} in`),
+      noReplicaSet: ageMs >= 2000 && withoutReplicaSet,
       False: waits("NoReadyRuntimePods", "is starting"),
       True: waits("NoReadyRuntimePods", "Kubernetes rejected"),
     }[failure];
-    return situationOf(workspace, { dedicated }, { BIND: false, WAIT });
+    return situationOf(workspace, { dedicated, activeRuns }, { BIND: false, WAIT });
   }));
