@@ -205,6 +205,7 @@ export function createWorkflowRunController(
         persist: async (observed, status) => {
           const run = await protect(deps, informers, observed.run, status);
           const reported = withKstatus("WorkflowRun", status, clock.now());
+          actionInbox.expectLateWrite(observed.inbox.pending);
           const writeStart = clock.monotonic();
           const written = await writeStatus(client, run, reported, {
             plan: planIn(observed.source),
@@ -352,7 +353,14 @@ export function createWorkflowRunController(
       : done;
   }
 
-  return controller;
+  return {
+    ...controller,
+    start(signal) {
+      // The previous leader's last write may still be on its way.
+      actionInbox.expectLateWrite([...informers.workflowActions.values()]);
+      controller.start(signal);
+    },
+  };
 }
 
 function warnOfField({ recorder, tally }: ControllerDeps, run: WorkflowRun, field: "suspend" | "shutdown"): void {

@@ -43,7 +43,8 @@ export function* advancing(observed: ObservedState, { now, hasPassed }: Reconcil
   const run = actions.isReopened
     ? unchanged(actions.snapshot)
     : (retryWithCaller(context, actions.snapshot) ?? (yield* advanceRun(context, actions.snapshot)));
-  const snapshot = run.snapshot === stored ? stored : recordActions(run.snapshot, actions);
+  const isUntouched = run.snapshot === stored && !context.inbox.needsRecords;
+  const snapshot = isUntouched ? stored : recordActions(run.snapshot, actions);
 
   const transitions = [...spec.taken, ...actions.taken, ...run.taken];
   const status = withHistory("WorkflowRun", context.run, workflowRunStatus(snapshot), transitions, now);
