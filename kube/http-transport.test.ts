@@ -280,6 +280,17 @@ test("on a reused connection that the server just closed, a read is resent but a
   expect(server.received).toHaveLength(4);
 });
 
+test.each([
+  "/apis/authentication.k8s.io/v1/tokenreviews",
+  "/apis/authorization.k8s.io/v1/subjectaccessreviews",
+  "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+])("a POST to %s stores nothing, so it is resent like a read", async (path) => {
+  const server = await faultyServer();
+  server.next(any, ({ incoming }) => void incoming.socket.destroy());
+  server.next(any, ({ response }) => sendJson(response, 201, { status: {} }));
+  expect(await connect(server.url).request({ method: "POST", path, body: {} })).toEqual({ status: {} });
+});
+
 test("a server that resets every read is not retried forever", async () => {
   const server = await faultyServer();
   server.always(any, ({ incoming }) => void incoming.socket.destroy());

@@ -62,6 +62,8 @@ const MAX_RETRIES = 3;
 /** Pause after a 429 without Retry-After. */
 const DEFAULT_RETRY_AFTER_MS = 1000;
 const LEASES = "/apis/coordination.k8s.io/";
+/** The API groups of token reviews and access reviews, which store nothing. */
+const REVIEWS = /^\/apis\/(authentication|authorization)\.k8s\.io\//;
 
 interface Pools {
   readonly tls: string;
@@ -419,7 +421,7 @@ function isBrokenSocket(error: unknown): boolean {
  * taken effect.
  */
 const isInterruptedRead = (request: ApiRequest, error: unknown): boolean =>
-  request.method === "GET" && isBrokenSocket(error);
+  (request.method === "GET" || REVIEWS.test(request.path)) && isBrokenSocket(error);
 
 const isSuccess = (statusCode: number): boolean => statusCode >= 200 && statusCode < 300;
 

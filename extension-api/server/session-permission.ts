@@ -1,9 +1,8 @@
 import { sessionsGroup, sessionsVersion } from "#api/sessions/api.ts";
 import { reviewAccess } from "#kube/access-review.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
+import { reviewTimeoutMs } from "#serving/access/access.ts";
 import type { Caller } from "./identity.ts";
-
-const reviewTimeoutMs = 5000;
 
 /** Rejects with a StatusError if the caller may not connect to the session. */
 export type AuthorizeSession = (

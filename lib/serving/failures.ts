@@ -13,6 +13,7 @@ export function failureSender(component: string, limits: GatewayLimits, logger: 
   return (thrown: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply => {
     const error = statusOf(thrown, component, limits);
     if (error.code >= 500 && error.code !== 503) logger.error("a request failed", { path: request.url, error: thrown });
+    if (thrown instanceof TransportError) logger.warn("an API request failed", { error: thrown.message });
     if (error.retryAfterMs !== undefined) reply.header("retry-after", Math.ceil(error.retryAfterMs / 1000));
     closeAfterBody(reply.raw);
     return reply
@@ -39,7 +40,7 @@ function statusOf(error: unknown, component: string, limits: GatewayLimits): Sta
   if (error instanceof StatusError) return error;
   if (error instanceof DeletedError) return new StatusError(failure(404, "NotFound", error.message));
   if (error instanceof TransportError) {
-    const message = "could not check your permissions because the API server did not respond; try again in a moment";
+    const message = `${component} got no response from the API server; try again in a moment`;
     return new StatusError(failure(503, "ServiceUnavailable", message), 1000, { cause: error });
   }
   if (isFastifyError(error)) {

@@ -5,15 +5,23 @@ import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { AccessControl } from "./access.ts";
 import { tokenReviews } from "./token-review.ts";
 
+interface ReviewRequest {
+  readonly path: string;
+  readonly body: { readonly spec: Record<string, unknown> };
+  readonly timeoutMs: number;
+}
+
 /** An API server that knows one token and some permissions, and counts its requests. */
 function setup() {
   const clock = new VirtualClock();
   const permissions = new Set(["call a"]);
   const reviews: string[] = [];
-  const state = { valid: true, down: false };
+  const state = { valid: true, down: false, delayMs: 0 };
   const transport = {
-    async request({ path, body }: { path: string; body: { spec: Record<string, unknown> } }) {
+    async request({ path, body, timeoutMs }: ReviewRequest) {
       if (state.down) throw new TransportError("down");
+      clock.advance(Math.min(state.delayMs, timeoutMs));
+      if (state.delayMs >= timeoutMs) throw new TransportError("timed out");
       reviews.push(path.split("/").at(-1) ?? "");
       if (path.endsWith("tokenreviews")) {
         const authenticated = state.valid && body.spec.token === "good";
@@ -67,6 +75,17 @@ test("requests are denied while the API server does not respond, and the next re
   expect(await call("a")).toMatch("down");
   state.down = false;
   expect(await call("a")).toBe(200);
+});
+
+test("a slow API server fails no call, and does not prolong a revoked permission", async () => {
+  const { call, permissions, state, clock } = setup();
+  state.delayMs = 4000;
+  expect(await call("a")).toBe(200);
+
+  state.delayMs = 0;
+  permissions.clear();
+  clock.advance(1000);
+  expect(await call("a")).toBe(403);
 });
 
 test("a denial names the missing permission", async () => {

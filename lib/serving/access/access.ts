@@ -31,8 +31,8 @@ const maxEntries = 4096;
  * Anyone can make up tokens. Their reviews must not crowd out the reviews for users whose tokens were accepted before.
  */
 const maxNewTokenReviews = 64;
-/** How long the API server may take for a review, in milliseconds. */
-const reviewTimeoutMs = 2000;
+/** How long the API server may take for a review, in milliseconds. Kubernetes' own components wait as long for a token. */
+export const reviewTimeoutMs = 10_000;
 
 /** Returns the user that a token belongs to, or undefined if the token is invalid. */
 export type Authenticate = (token: string) => Promise<Requester | undefined>;

@@ -12,7 +12,7 @@ export class Memo<T> {
   }
 
   /**
-   * @param ttlMs how long to cache a result, in milliseconds; 0 disables caching for that result
+   * @param ttlMs how long to cache a result, in milliseconds from the start of its lookup; 0 disables caching for that result
    * @param lookUp called on a cache miss; its error goes to all waiting callers, and is not cached
    */
   get(key: string, ttlMs: (result: T) => number, lookUp: () => Promise<T>): Promise<T> {
@@ -23,7 +23,7 @@ export class Memo<T> {
     this.#known.set(key, entry);
     entry.result.then(
       (result) => {
-        entry.until = this.#clock.monotonic() + ttlMs(result);
+        entry.until = now + ttlMs(result);
       },
       () => {
         if (this.#known.get(key) === entry) this.#known.delete(key);

@@ -1,10 +1,9 @@
 import { readRequester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
 import { propertiesOf } from "#util/json.ts";
-import type { Authenticate } from "./access.ts";
+import { type Authenticate, reviewTimeoutMs } from "./access.ts";
 
 const apiVersion = "authentication.k8s.io/v1";
-const timeoutMs = 2000;
 
 /** Authenticates tokens with a TokenReview. */
 export function tokenReviews(transport: Transport): Authenticate {
@@ -12,7 +11,7 @@ export function tokenReviews(transport: Transport): Authenticate {
     const response = await transport.request({
       method: "POST",
       path: `/apis/${apiVersion}/tokenreviews`,
-      timeoutMs,
+      timeoutMs: reviewTimeoutMs,
       body: { apiVersion, kind: "TokenReview", spec: { token } },
     });
     const { authenticated, user } = propertiesOf(propertiesOf(response).status);
