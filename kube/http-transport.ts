@@ -204,7 +204,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
       try {
         response = await send(request, limit, dispatch, renew);
       } catch (error) {
-        if (limit.signal.aborted || resent || !isInterruptedRead(request, error)) throw error;
+        if (limit.signal.aborted || resent || !mayResend(request, error)) throw error;
         resent = true;
         continue;
       }
@@ -417,10 +417,10 @@ function isBrokenSocket(error: unknown): boolean {
 }
 
 /**
- * The server may close a keep-alive connection just as it is reused. Repeating a read is harmless, but a write may have
- * taken effect.
+ * The server may close a keep-alive connection just as it is reused. Repeating a read or a review is harmless, but a
+ * write may have taken effect.
  */
-const isInterruptedRead = (request: ApiRequest, error: unknown): boolean =>
+const mayResend = (request: ApiRequest, error: unknown): boolean =>
   (request.method === "GET" || REVIEWS.test(request.path)) && isBrokenSocket(error);
 
 const isSuccess = (statusCode: number): boolean => statusCode >= 200 && statusCode < 300;

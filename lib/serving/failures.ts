@@ -13,7 +13,7 @@ export function failureSender(component: string, limits: GatewayLimits, logger: 
   return (thrown: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply => {
     const error = statusOf(thrown, component, limits);
     if (error.code >= 500 && error.code !== 503) logger.error("a request failed", { path: request.url, error: thrown });
-    if (thrown instanceof TransportError) logger.warn("an API request failed", { error: thrown.message });
+    if (error.cause instanceof TransportError) logger.warn("an API request failed", { error: error.cause.message });
     if (error.retryAfterMs !== undefined) reply.header("retry-after", Math.ceil(error.retryAfterMs / 1000));
     closeAfterBody(reply.raw);
     return reply

@@ -88,6 +88,20 @@ test("a slow API server fails no call, and does not prolong a revoked permission
   expect(await call("a")).toBe(403);
 });
 
+test("a request does not share a review that began more than five seconds ago", async () => {
+  const clock = new VirtualClock();
+  const slow = Promise.withResolvers<Requester>();
+  const reviews = [slow.promise, Promise.resolve(undefined)];
+  const access = new AccessControl({ transport: {} as Transport, clock, authenticate: async () => reviews.shift() });
+  const early = access.user("Bearer revoked");
+  clock.advance(5000);
+
+  const late = access.user("Bearer revoked");
+  slow.resolve({ username: "ada" });
+  await expect(late).rejects.toMatchObject({ code: 401 });
+  expect(await early).toEqual({ username: "ada" });
+});
+
 test("a denial names the missing permission", async () => {
   const { access } = setup();
   const user: Requester = { username: "ada", groups: ["team"] };

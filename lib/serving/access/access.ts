@@ -31,7 +31,7 @@ const maxEntries = 4096;
  * Anyone can make up tokens. Their reviews must not crowd out the reviews for users whose tokens were accepted before.
  */
 const maxNewTokenReviews = 64;
-/** How long the API server may take for a review, in milliseconds. Kubernetes' own components wait as long for a token. */
+/** The timeout of a review, in milliseconds. Kubernetes components use the same timeout for a TokenReview. */
 export const reviewTimeoutMs = 10_000;
 
 /** Returns the user that a token belongs to, or undefined if the token is invalid. */
@@ -54,8 +54,8 @@ export class AccessControl {
   constructor(deps: { readonly transport: Transport; readonly clock: Clock; readonly authenticate?: Authenticate }) {
     this.#transport = deps.transport;
     this.#authenticate = deps.authenticate ?? (async () => undefined);
-    this.#users = new Memo(deps.clock, maxEntries);
-    this.#permissions = new Memo(deps.clock, maxEntries);
+    this.#users = new Memo(deps.clock, maxEntries, allowedTtlMs);
+    this.#permissions = new Memo(deps.clock, maxEntries, allowedTtlMs);
   }
 
   /**
