@@ -194,7 +194,7 @@ export function createWorkflowRunController(
           const { status, changed, effects: due, results, applied } = update;
           limiter = pace(observed.run, status, signal);
           if (due.length > 0 && limiter === undefined) throttle.noteSmallRun();
-          // Actions that changed nothing are not recorded, but still get a result.
+          // If the status is not written, the actions have no records, but still get their results.
           const report: ReportResults = {
             type: "reportResults",
             applied,

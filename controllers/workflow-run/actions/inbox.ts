@@ -41,7 +41,7 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
   const reportedFor = (run: WorkflowRun) => reported.get(run.metadata.uid) ?? new Set<string>();
   /** The UIDs of the actions that a late status write may still apply. */
   const inDoubt = new Set<string>();
-  /** For each run UID, a result without a record whose write has failed. That write may still arrive, so it is final. */
+  /** For each run UID, an unrecorded result whose write failed. The write may still arrive, so the result must not change. */
   const unconfirmed = new Map<string, AppliedAction>();
 
   informers.workflowActions.onChange((old, next) => {

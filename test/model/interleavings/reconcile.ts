@@ -77,7 +77,7 @@ function recordingApi(initial: Objects) {
     workspaces: cache,
     runtimes: { get: () => runtime },
     workflowRuns: { get: () => workflowOf(objects), ...cache },
-    workflowActions: { byIndex: () => all(objects, workflowActions), ...cache },
+    workflowActions: { byIndex: () => all(objects, workflowActions), onChange: ignore, ...cache },
   } as unknown as Informers;
   const deps = {
     client: { of: () => resource },
