@@ -211,6 +211,25 @@ const cases: Record<
     },
     want: ["call (attempt 1)/m.0 (attempt 1)/test m1 *", "call (attempt 2)/m.0 (attempt 2)/test m2"],
   },
+  "a continued call keeps its attempts after a Retry has repeated its matrix with other values": {
+    jobs: {
+      m: {
+        phase: "Running",
+        instances: 1,
+        former: [{ id: "m.0", matrix: {}, attempts: [ended(1, 10), ended(2, 20)] }],
+      },
+      "m.0": { phase: "Queued", attempt: 3 },
+    },
+    family: {
+      workflowRuns: [
+        child(continued(aWorkflowRun("c", { a: job(1, "a1", { phase: "Failed", completionTime: at(19) }) })), "ci", {
+          job: "m.0",
+          attempt: 1,
+        }),
+      ],
+    },
+    want: ["m.0 (attempt 2)/a/test a1 *"],
+  },
   "the steps of a called run that has yet to follow a Retry are listed in the caller's earlier attempt": {
     jobs: {
       call: {

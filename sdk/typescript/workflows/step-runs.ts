@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobAttempt, JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { hasEnded, isUnconfirmed } from "#api/workflows/phases.ts";
@@ -180,32 +180,32 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
     for (const { object } of path.length < maxLevels ? workflowRuns.filter(isOf) : []) {
       // For the current attempt, the status names the authoritative child.
       if (attempt === current && status?.workflowRunName !== object.metadata.name) continue;
-      const callersAt = (endTime?: string) => attemptChainOf(attemptAt(status, object, endTime) ?? attempt);
+      const callersAt = (endTime?: string) => attemptChainOf(attemptAt(run, id, object, endTime) ?? attempt);
       collect(object, { ...walk, callersAt, earlier });
     }
   }
 }
 
-function endTimeOf({ status }: WorkflowRun, id: string, attempt: number): string | undefined {
-  const job = status?.jobs?.[id];
+function endTimeOf(run: WorkflowRun, id: string, attempt: number): string | undefined {
+  const job = run.status?.jobs?.[id];
   if (job !== undefined && attempt === (job.attempt ?? 1)) return job.completionTime;
+  return earlierAttemptsOf(run, id).find(({ number }) => number === attempt)?.completionTime;
+}
 
-  // A Retry that repeats a whole matrix moves the attempts of its instances to the matrix job.
+/** A Retry that repeats a whole matrix moves the attempts of its instances to the matrix job. */
+function earlierAttemptsOf({ status }: WorkflowRun, id: string): JobAttempt[] {
   const former = status?.jobs?.[groupOf(id)]?.former?.filter((instance) => instance.id === id) ?? [];
-  const attempts = [...(job?.attempts ?? []), ...former.flatMap((instance) => instance.attempts)];
-  return attempts.find(({ number }) => number === attempt)?.completionTime;
+  const attempts = [...(status?.jobs?.[id]?.attempts ?? []), ...former.flatMap((instance) => instance.attempts)];
+  return attempts.toSorted((a, b) => a.number - b.number);
 }
 
 /** Returns the earlier attempt of a calling job in which work of its continued run ended, if there is one. */
-function attemptAt(
-  caller: JobStatus | undefined,
-  called: WorkflowRun,
-  endTime: string | undefined,
-): number | undefined {
+function attemptAt(run: WorkflowRun, id: string, called: WorkflowRun, endTime: string | undefined): number | undefined {
+  const caller = run.status?.jobs?.[id];
   const time = parseTime(endTime);
   const isContinued = (called.status?.attempt ?? 1) > 1 || caller?.opened?.call?.name === called.metadata.name;
   if (time === undefined || !isContinued) return undefined;
-  return caller?.attempts?.find(({ completionTime }) => time <= (parseTime(completionTime) ?? 0))?.number;
+  return earlierAttemptsOf(run, id).find(({ completionTime }) => time <= (parseTime(completionTime) ?? 0))?.number;
 }
 
 /** Records the attempts of a job that started and have no Runs now. */
