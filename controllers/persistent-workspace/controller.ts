@@ -251,7 +251,7 @@ export function createPersistentWorkspace(
       .byIndex("owner", set?.metadata.uid ?? "")
       .find((candidate) => !isDeleting(candidate) && !hasEnded(candidate));
     const hasIsolatedPods = informers.replicaSets.byIndex("runtime", keyOf(runtime)).some(isIsolated);
-    const [claimTime] = informers.runs
+    const [firstRunTime] = informers.runs
       .byIndex("workspace", keyOf(workspace))
       .flatMap(({ metadata }) => parseTime(metadata.creationTimestamp) ?? [])
       .toSorted((a, b) => a - b);
@@ -261,7 +261,7 @@ export function createPersistentWorkspace(
         runtime,
         hasContainers,
         hasIsolatedPods,
-        claimTime,
+        firstRunTime,
         set,
         pod,
         replicaSetRejection: rejections.get(uid),

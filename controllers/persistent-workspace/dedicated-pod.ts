@@ -36,7 +36,7 @@ export interface ObservedPod {
   /** Whether the Runtime has any isolated Pod. Without one, the pool itself has a problem. */
   readonly hasIsolatedPods?: boolean;
   /** When the oldest active Run of the workspace was created, in milliseconds since the epoch. */
-  readonly claimTime?: number | undefined;
+  readonly firstRunTime?: number | undefined;
   /** The response with which the API server has rejected the ReplicaSet. */
   readonly replicaSetRejection?: string | undefined;
 }
@@ -56,7 +56,7 @@ export function podProgress(observed: ObservedPod, { now, hasPassed }: Reconcile
       message: `Kubernetes rejected the isolated Pod: ${observed.replicaSetRejection}`,
     });
   if (set === undefined) {
-    const since = Math.max(parseTime(workspace.metadata.creationTimestamp) ?? 0, observed.claimTime ?? 0);
+    const since = Math.max(parseTime(workspace.metadata.creationTimestamp) ?? 0, observed.firstRunTime ?? 0);
     if (!hasPassed(since + reserveMs)) return { problems: [] };
     const { max } = isolatedPodsOf(runtime.spec);
     const limit = `Runtime ${runtime.metadata.name} allows ${max} in isolatedPods.max`;

@@ -248,7 +248,7 @@ test("persistent-workspace: the real observers show that a workspace is queued o
       runtime: runtimeWith(pool.spec),
       hasContainers: true,
       hasIsolatedPods,
-      claimTime: runAgeMs === undefined ? undefined : now - runAgeMs,
+      firstRunTime: runAgeMs === undefined ? undefined : now - runAgeMs,
       set,
       pod: undefined,
     };
