@@ -321,6 +321,13 @@ const statechart = base.createStateConfig({
               description: "The change to spec.suspend is recorded, but the run continues to stop.",
               meta: { writer: "controller", reason: "Resumed" },
             },
+            SUPERSEDED: {
+              guard: "noShutdownRequested",
+              actions: write(updates.shutDown, { shutdown: "Stop" }),
+              description:
+                "The run is already stopping because it timed out. The replacement is recorded, so that no caller retries it.",
+              meta: { writer: "controller" },
+            },
             JOBS_ENDED: {
               guard: "everyJobEnded",
               target: "Failed",

@@ -58,6 +58,17 @@ test.each<[string, number, JobSpec, (run: string) => Promise<unknown>]>([
 const store = (name: string, spec: WorkflowSpec) =>
   fixture.plane.create(workflows, { metadata: { name, namespace }, spec });
 
+/** Returns the names of the two runs that a matrix calls, below a job with `retry`. */
+async function startFailFastCalls(): Promise<[string, string]> {
+  await store("inner", { jobs: { a: job(["s"]) } });
+  await store("middle", { jobs: { a: { uses: "inner", strategy: { "fail-fast": true, matrix: { n: [1, 2] } } } } });
+  await fixture.run("ci", { a: { uses: "middle", retry } });
+  await fixture.plane.elapse(2000);
+  const { jobs } = await fixture.status((await jobStatus())?.workflowRunName ?? "");
+  const [first = "", second = ""] = ["a.0", "a.1"].map((id) => jobs?.[id]?.workflowRunName);
+  return [first, second];
+}
+
 async function requestCancellation(run: string): Promise<void> {
   const name = (await jobStatus(run))?.steps?.[0]?.runName ?? "";
   await fixture.plane.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Immediate" } } });
@@ -94,12 +105,7 @@ test.each<[string, number, (run: string) => Promise<unknown>]>([
   ["a stopped run", 1, (run) => fixture.requestAction(run, "Stop")],
   ["no user action", 2, async () => {}],
 ])("after %s, a call whose matrix fails fast before the program exits is in attempt %i", async (_, attempt, decide) => {
-  await store("inner", { jobs: { a: job(["s"]) } });
-  await store("middle", { jobs: { a: { uses: "inner", strategy: { "fail-fast": true, matrix: { n: [1, 2] } } } } });
-  await fixture.run("ci", { a: { uses: "middle", retry } });
-  await fixture.plane.elapse(2000);
-  const { jobs } = await fixture.status((await jobStatus())?.workflowRunName ?? "");
-  const [first = "", second = ""] = ["a.0", "a.1"].map((id) => jobs?.[id]?.workflowRunName);
+  const [first, second] = await startFailFastCalls();
 
   await decide(first);
   await fixture.finish(second, "a", "s", "Failed");
@@ -107,6 +113,17 @@ test.each<[string, number, (run: string) => Promise<unknown>]>([
   await cancelStep(first);
   await fixture.plane.elapse(5000);
   expect((await jobStatus())?.attempt).toBe(attempt);
+});
+
+test("a called run that is terminated after fail-fast has stopped it is not retried", async () => {
+  const [first, second] = await startFailFastCalls();
+  await fixture.finish(second, "a", "s", "Failed");
+  await fixture.plane.elapse(2000);
+
+  await fixture.requestAction(first, "Terminate");
+  await cancelStep(first);
+  await fixture.plane.elapse(5000);
+  expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
 });
 
 test("an ordinary failure is retried at every level", async () => {

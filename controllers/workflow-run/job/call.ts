@@ -3,8 +3,10 @@ import { workflowRuns } from "#api/resources.ts";
 import type { FailureCause } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isStuck } from "#api/workflows/summary.ts";
+import type { JobFields } from "#machines/job/status.ts";
 import type { ChildProgress } from "#machines/job-workflow/machine.ts";
 import { firstFailure, isUnsuccessful, wasInterrupted } from "#machines/work/derive.ts";
+import type { Shutdown } from "#machines/workflow-run/status.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { jsonEqual } from "#util/json.ts";
 import { clip } from "#util/text.ts";
@@ -45,14 +47,18 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
   result(child, job, isStopping) {
     const { status } = child;
     if (status === undefined || !hasEnded(status.phase) || awaitsNextAttempt(job, child)) return undefined;
-    // Fail-fast and Stop set the child's `shutdown`, but a timeout does not. After a timeout, `shutdown` therefore
-    // means that someone else has stopped the child.
-    const wasStoppedByJob = isStopping && job.reason !== "TimedOut";
+    const wasStoppedByJob = isStopping && status.shutdown === inheritedShutdown(job);
     const wasStopped = status.shutdown !== undefined && !wasStoppedByJob;
     const noRetry = wasStopped || Object.values(status.jobs ?? {}).some(wasInterrupted);
     return { ...status, succeeded: status.phase === "Succeeded", noRetry };
   },
 };
+
+/** Returns the `shutdown` that a stopping job gives its child. Any other value comes from someone else. */
+function inheritedShutdown({ reason }: JobFields): Shutdown | undefined {
+  if (reason === "TimedOut") return undefined;
+  return reason === "Terminated" ? "Terminate" : "Stop";
+}
 
 /** Ordinary waits appear only in the called run, because each change would also write the status of every caller. */
 function waitOfCall({ metadata, status }: WorkflowRun): ChildProgress["wait"] {

@@ -148,6 +148,8 @@ export const workflowRunOracle: Oracle = {
       ...marks,
       ...recording,
       JOBS: jobsDiffer,
+      // A replacement is recorded before the run ends.
+      SUPERSEDED: (before) => !has(before, "shutdown"),
       JOBS_ENDED: (before) => jobsOf(before).every(hasEnded),
       STOP: (before) => !has(before, "shutdown"),
       TERMINATE: (before) => before.shutdown !== "Terminate",
