@@ -232,6 +232,20 @@ test("the console has a cookie key of the required length, and no token", async 
   expect(JSON.stringify(objects.filter((object) => /Role/.test(object?.kind)))).not.toContain("kruntimes-console");
 });
 
+test("a new host name in gateway.url replaces the gateway's Pods, so that they serve its certificate", async () => {
+  async function podTemplateFor(url: string): Promise<object> {
+    const { stdout } = await render("kruntimes", { gateway: { enabled: true, url } });
+    const objects = parseAllDocuments(stdout).map((document) => document.toJS());
+    const isGateway = (object?: { kind: string; metadata: { name: string } }) =>
+      object?.kind === "Deployment" && object.metadata.name === "kruntimes-gateway";
+    return objects.find(isGateway).spec.template;
+  }
+
+  const template = await podTemplateFor("https://a.example.com");
+  expect(await podTemplateFor("https://a.example.com")).toEqual(template);
+  expect(await podTemplateFor("https://b.example.com")).not.toEqual(template);
+});
+
 test("the gateway publishes its address and CA to authenticated users, and cannot read logs or write anything", async () => {
   const { stdout } = await render("kruntimes", { gateway: { enabled: true }, runExtensionAPI: { enabled: false } });
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());

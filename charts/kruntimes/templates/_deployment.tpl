@@ -6,6 +6,10 @@ if it differs from the component's name), ports, volumes, volumeMounts (lists), 
 {{- $values := index .root.Values (.valuesKey | default .component) -}}
 {{- $network := include "kruntimes.network" (list .root (.valuesKey | default .component)) | fromJson -}}
 {{- $annotations := deepCopy ($values.podAnnotations | default dict) -}}
+{{- /* A new host name replaces the Pods, because running Pods would get the new certificate only after a minute or two. */ -}}
+{{- with include "kruntimes.publicHost" . -}}
+{{- $annotations = merge $annotations (dict "kruntimes.io/host" .) -}}
+{{- end -}}
 {{- if dig "istio" "enabled" false .root.Values.AsMap -}}
 {{- /* The API server is outside the mesh, and Istio does not use mutual TLS for calls to the address of a Pod. */ -}}
 {{- if has .component (list "webhook" "run-extension-api") -}}
