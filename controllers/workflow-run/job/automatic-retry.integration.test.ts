@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
+import { batches, persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 import { formatErrors } from "#workflows/compile/field-error.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
@@ -124,6 +124,24 @@ test("a called run that is terminated after fail-fast has stopped it is not retr
   await cancelStep(first);
   await fixture.plane.elapse(5000);
   expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
+});
+
+test.each([
+  ["a cancellation", 1, true],
+  ["no user action", 2, false],
+])("after %s, a call that times out while its Batch runs is in attempt %i", async (_, attempt, isCancelled) => {
+  await store("inner", { timeout: "1m", jobs: { a: { "runs-on": "bash", batch: { completions: 3, run: "true" } } } });
+  await fixture.run("ci", { a: { uses: "inner", retry } });
+  await fixture.plane.elapse(2000);
+  const client = fixture.plane.client.of(batches);
+  const batch = { namespace, name: (await jobStatus((await jobStatus())?.workflowRunName))?.batchName ?? "" };
+
+  if (isCancelled) await client.patch(batch, { spec: { cancel: true } });
+  await fixture.plane.elapse(61_000);
+  for (const phase of ["Running", "Stopping", "Cancelled"])
+    await client.patch(batch, { status: { phase } }, { subresource: "status" });
+  await fixture.plane.elapse(5000);
+  expect((await jobStatus())?.attempt).toBe(attempt);
 });
 
 test("an ordinary failure is retried at every level", async () => {
