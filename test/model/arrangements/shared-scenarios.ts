@@ -123,11 +123,15 @@ export function jobScenarios<S extends WorkflowFixture>(
     scenario("a job whose condition is invalid", invalidIf, run({ if: "fromJSON('{')" })),
     scenario("a job that a user skips", skipRequested, run({ if: "fromJSON('{')" })),
     ...adoptions.map((event) => scenario("a job that is adopted", event, run({}, { reuse }))),
-    scenario(
-      "a job that waits for the plan",
-      { ...needsSeen, isReusePending: true },
-      run({ needs: ["first"] }, { reuse }),
-    ),
+    {
+      // The job has no dependency, which would be a second reason to wait.
+      ...scenario(
+        "a job that waits for the plan",
+        { ...needsSeen, isReusePending: true },
+        run({ if: "false" }, { reuse }),
+      ),
+      follows: (_, { type }) => (type === "NEEDS_SEEN" ? { ...trueIf, value: false } : undefined),
+    },
     scenario("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
     scenario("a job that a filter excludes", { ...trueIf, leftOut: "--matrix" }, from(byFilter), "Waiting", id),
     scenario("a job whose source cannot be fetched", sourceFailed, from(withInvalidRef)),

@@ -1,5 +1,6 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { createWorkflowActionController } from "#controllers/workflow-action/index.ts";
@@ -33,6 +34,7 @@ class WorkflowActionFixture implements Fixture {
   ]);
   isOverQuota = false;
   archive: Archive | undefined;
+  afterStart: (() => Promise<void>) | undefined;
   #isStarted = false;
 
   async start(): Promise<void> {
@@ -46,6 +48,7 @@ class WorkflowActionFixture implements Fixture {
         createWorkflowRestore(deps, informers),
       ];
     });
+    await this.afterStart?.();
   }
 
   async hasArchivedRun(uid: string): Promise<void> {
@@ -134,7 +137,10 @@ function scenario(title: string, request?: RequestCase): Scenario<WorkflowAction
     async build() {
       const fixture = new WorkflowActionFixture();
       if (request) await fixture.hasRun(request);
-      await fixture.createAction(request?.spec ?? { action: "Stop" });
+      const createAction = () => fixture.createAction(request?.spec ?? { action: "Stop" });
+      // A controller records the results of the actions that it inherits, which would change a finished run.
+      if (hasEnded(request?.status.phase)) fixture.afterStart = createAction;
+      else await createAction();
       return fixture;
     },
   };

@@ -407,6 +407,7 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
       nested(status("Running"), parentStopped, parentTerminated, superseded),
     ]),
     nested({ ...running("Running"), phase: "Stopping", shutdown: "Stop", reason: "Stopped" }, parentTerminated),
+    nested({ ...running("Running"), phase: "Stopping", reason: "TimedOut" }, superseded),
   ],
   arrange: {
     PARENT_ENDING: (fixture, { parent: { shutdown = "Stop" } }) =>
