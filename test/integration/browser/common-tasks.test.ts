@@ -284,9 +284,10 @@ describe("the page of a Run", () => {
     expect(await loaded()).toContain("/assets/terminal-");
     await type(page, String.raw`printf '\033[31m%s\033[38;2;1;200;3m%s\033[0m<b>ä%s</b>\n' R$? G$? $?`);
     await terminalText(page, "<b>ä0</b>").waitFor();
-    const color = (text: string) =>
+    // The prompt has a random directory name, which can contain the same two characters.
+    const color = (text: RegExp) =>
       terminalText(page, text).evaluate((span) => span.computedStyleMap().get("color")?.toString());
-    expect([await color("R0"), await color("G0")]).toEqual(["rgb(204, 0, 0)", "rgb(1, 200, 3)"]);
+    expect([await color(/^R0$/), await color(/^G0$/)]).toEqual(["rgb(204, 0, 0)", "rgb(1, 200, 3)"]);
 
     await type(page, "clear; while sleep 0.1; do echo columns $(stty size | cut -d' ' -f2); done");
     await terminalText(page, /columns 1\d\d/)
