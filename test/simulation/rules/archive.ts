@@ -45,9 +45,13 @@ export function withArchiveRules(
     return { ...change, previous: { ...old, status: renamed(original.status, status) } } as unknown as Change;
   }
 
-  /** A run that is deleted unfinished ends only in the archive. */
+  /** A run that is deleted unfinished ends only in the archive, and so do the runs that it has called. */
   function archivedAsFailed(uid = ""): WorkflowRun | undefined {
-    const run = archive.records.get(uid)?.workflowRun;
+    const members = [...archive.records.values()].flatMap(({ workflowRun, calledRuns }) => [
+      workflowRun,
+      ...calledRuns,
+    ]);
+    const run = members.find(({ metadata }) => metadata.uid === uid);
     return run?.status?.phase === "Failed" ? run : undefined;
   }
 
