@@ -4,6 +4,7 @@ import type { WorkflowAction, WorkflowActionSpec, WorkflowActionStatus } from "#
 import type { WorkflowRun, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
+import type { AdmissionRequest, Violation } from "#apiserver/admission.ts";
 import { createTally } from "#controllers/tally.ts";
 import { createWorkflowRunTtl } from "#controllers/ttl/index.ts";
 import { createWorkflowActionController } from "#controllers/workflow-action/index.ts";
@@ -33,7 +34,9 @@ export interface RecordedEvent {
 
 /** WorkflowRuns and WorkflowActions with their real controllers. The tests control the child Runs. */
 export class ActionFixture {
-  readonly plane = new ControlPlane();
+  /** Rules by which the API server rejects writes. A test can add rules at any time. */
+  readonly admission: ((request: AdmissionRequest) => Violation[])[] = [];
+  readonly plane = new ControlPlane([(request) => this.admission.flatMap((rule) => rule(request))]);
   readonly tally = createTally();
   readonly recordedEvents: RecordedEvent[] = [];
 

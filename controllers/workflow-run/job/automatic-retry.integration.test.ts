@@ -3,6 +3,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
 import { batches, persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 import { formatErrors } from "#workflows/compile/field-error.ts";
@@ -124,6 +126,43 @@ test("a called run that is terminated after fail-fast has stopped it is not retr
   await cancelStep(first);
   await fixture.plane.elapse(5000);
   expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
+});
+
+/** Keeps the runs that a job calls `Pending`, as a busy controller would. */
+function delayStart(jobId: string): void {
+  fixture.admission.push(({ kind, object }) => {
+    const { metadata, status } = (object ?? {}) as Partial<WorkflowRun>;
+    const isCalled = kind === workflowRuns.kind && metadata?.labels?.[labels.job] === jobId;
+    return isCalled && status?.phase === "Running" ? [{ message: "try again later", code: 503 }] : [];
+  });
+}
+
+test("a call is retried if fail-fast ends a called run that has not started", async () => {
+  delayStart("a.0");
+  const [first, second] = await startFailFastCalls();
+  expect((await fixture.status(first)).phase).toBe("Pending");
+
+  await fixture.finish(second, "a", "s", "Failed");
+  await fixture.plane.elapse(10_000);
+  expect(await jobStatus()).toMatchObject({ phase: "Queued", attempt: 2 });
+});
+
+test.each<[string, number, (run: string) => Promise<unknown>]>([
+  ["a Stop", 1, (run) => fixture.requestAction(run, "Stop")],
+  ["a Terminate", 1, (run) => fixture.requestAction(run, "Terminate")],
+  ["no user action", 2, async () => {}],
+])("after %s, a call that times out before its called run starts is in attempt %i", async (_, attempt, decide) => {
+  delayStart("b");
+  await store("inner", { jobs: { a: job(["s"]) } });
+  await store("middle", { timeout: "1m", jobs: { b: { uses: "inner" } } });
+  await fixture.run("ci", { a: { uses: "middle", retry } });
+  await fixture.plane.elapse(2000);
+  const inner = (await fixture.status((await jobStatus())?.workflowRunName ?? "")).jobs?.b?.workflowRunName ?? "";
+  expect((await fixture.status(inner)).phase).toBe("Pending");
+
+  await decide(inner);
+  await fixture.plane.elapse(65_000);
+  expect((await jobStatus())?.attempt).toBe(attempt);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { FailureCause } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -47,7 +47,7 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
   result(child, job, isStopping) {
     const { status } = child;
     if (status === undefined || !hasEnded(status.phase) || awaitsNextAttempt(job, child)) return undefined;
-    const wasStoppedByJob = isStopping && status.shutdown === inheritedShutdown(job);
+    const wasStoppedByJob = isStopping && status.shutdown === inheritedShutdown(job, status);
     const wasStopped = status.shutdown !== undefined && !wasStoppedByJob;
     const noRetry = wasStopped || Object.values(status.jobs ?? {}).some(wasInterrupted);
     return { ...status, succeeded: status.phase === "Succeeded", noRetry };
@@ -55,7 +55,9 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
 };
 
 /** Returns the `shutdown` that a stopping job gives its child. Any other value comes from someone else. */
-function inheritedShutdown({ reason }: JobFields): Shutdown | undefined {
+function inheritedShutdown({ reason }: JobFields, child: WorkflowRunStatus): Shutdown | undefined {
+  // A child that has not started has nothing to clean up, so it is always terminated.
+  if (child.startTime === undefined) return "Terminate";
   if (reason === "TimedOut") return undefined;
   return reason === "Terminated" ? "Terminate" : "Stop";
 }
