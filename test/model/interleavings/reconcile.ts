@@ -1,4 +1,5 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
+import { parseLabelSelector } from "#api/kubernetes/label-selector.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -7,6 +8,7 @@ import { createActionInbox } from "#controllers/workflow-run/actions/inbox.ts";
 import { createEffects, type EffectsOptions } from "#controllers/workflow-run/children/effects.ts";
 import type { advance } from "#controllers/workflow-run/run/advance.ts";
 import type { Found, ObservedState, Source } from "#controllers/workflow-run/run/context.ts";
+import type { ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { mergePatch } from "#util/json-edit.ts";
@@ -60,7 +62,7 @@ function recordingApi(initial: Objects) {
     if (object === undefined) throw apiError(404, "NotFound");
     return object;
   }
-  const resource = {
+  const methods = {
     get: async (key: Stored["metadata"]) => get(key),
     update: async (object: Stored) => write("update", object),
     patch: async (key: Stored["metadata"], patch: unknown) => write("update", mergePatch(get(key), patch) as Stored),
@@ -71,6 +73,13 @@ function recordingApi(initial: Objects) {
       return write("create", { ...object, metadata: { ...object.metadata, ...metadataOf(name) } });
     },
   };
+  const clientOf = (resource: ResourceType<KubeObject>) => ({
+    ...methods,
+    async list({ labelSelector }: { labelSelector: string }) {
+      const matches = parseLabelSelector(labelSelector);
+      return { items: all(objects, resource).filter(({ metadata }) => matches(metadata.labels)) };
+    },
+  });
   const cache = { noteWrite: ignore, noteDelete: ignore };
   const informers = {
     runs: { byIndex: (index: string) => (index === "filledWorkspace" ? [] : all(objects, runs)), ...cache },
@@ -80,7 +89,7 @@ function recordingApi(initial: Objects) {
     workflowActions: { byIndex: () => all(objects, workflowActions), onChange: ignore, ...cache },
   } as unknown as Informers;
   const deps = {
-    client: { of: () => resource },
+    client: { of: clientOf },
     clock: { now: () => now },
     logger: silentLogger,
   } as unknown as ControllerDeps;
