@@ -102,7 +102,7 @@ const ObservedSchedule = Type.Object({
   initialIndex: Type.Optional(
     Type.Integer({
       description:
-        "Index of the entry when the Workflow was created, or when kruntimes was upgraded from 0.2.0. It identifies the runs that have no ID label. Absent for entries that were added later.",
+        "Index of the entry when the schedules of the Workflow first got IDs. It identifies the runs that have no ID label. Absent for entries that were added later.",
       minimum: 0,
     }),
   ),

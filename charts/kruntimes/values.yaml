@@ -108,7 +108,7 @@ webhook:
   # because the controller validates them again.
   failurePolicy: Fail
   # Removes `metadata.managedFields` from new Runs, except those created by server-side apply. This makes each write of a Run
-  # about 25% cheaper for the API server. Set this to `false` to keep the record of which client wrote each field. Defaults to
+  # cheaper for the API server. Set this to `false` to keep the record of which client wrote each field. Defaults to
   # `true`, or to `false` if `webhook.clientCAConfigMap` is set. With `webhook.clientCAConfigMap`, fair sharing between submitters
   # requires `true`.
   trimRuns: null

@@ -1125,7 +1125,7 @@ spec:
                         type: string
                         maxLength: 63
                       initialIndex:
-                        description: Index of the entry when the Workflow was created, or when kruntimes was upgraded from 0.2.0. It identifies the runs that have no ID label. Absent for entries that were added later.
+                        description: Index of the entry when the schedules of the Workflow first got IDs. It identifies the runs that have no ID label. Absent for entries that were added later.
                         type: integer
                         minimum: 0
                       cron:
