@@ -7,19 +7,32 @@ import type { ClusterContext } from "./context.ts";
 import { findWorkspace } from "./job-workspace.ts";
 import { clusterWords } from "./options.ts";
 
-/** Offers a shell in the first job whose program has failed, if the job still has its files. */
+/** Each candidate costs a request, and a matrix can have thousands of failed instances. */
+const maxCandidates = 8;
+
+/** Offers a shell in the first job whose program has failed, and that still has its files. */
 export async function debugHint(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
   const { phase, jobs = {} } = run.status ?? {};
-  const [id = ""] = failuresOf(run, noneUsed).find(({ log }) => log !== undefined)?.jobs ?? [];
-  const job = jobs[id];
-  if (phase !== "Failed" || job?.phase !== "Failed") return [];
-
-  const workspace = await findWorkspace(run, id, job, cluster).catch(() => undefined);
-  if (workspace === undefined) return [];
+  const id = phase === "Failed" ? await firstJobWithFiles(run, cluster) : undefined;
+  if (id === undefined) return [];
 
   const { env, flags = {}, namespace } = cluster;
   const failed = Object.values(jobs).filter((each) => each.phase === "Failed" && each.instances === undefined);
   const words = [run.metadata.name, ...(failed.length > 1 ? ["--job", id] : []), ...clusterWords(flags, namespace)];
   const command = `${env.invokedAs} workflow exec ${words.map(shellArgument).join(" ")}`;
   return [printable(`To debug job ${id} in a shell, use \`${command}\`.`)];
+}
+
+async function firstJobWithFiles(run: WorkflowRun, cluster: ClusterContext): Promise<string | undefined> {
+  const candidates = failuresOf(run, noneUsed)
+    .filter(({ log }) => log !== undefined)
+    .map(({ jobs: [id = ""] }) => id);
+
+  for (const id of candidates.slice(0, maxCandidates)) {
+    const job = run.status?.jobs?.[id];
+    if (job?.phase !== "Failed") continue;
+    const workspace = await findWorkspace(run, id, job, cluster).catch(() => undefined);
+    if (workspace !== undefined) return id;
+  }
+  return undefined;
 }

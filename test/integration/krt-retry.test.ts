@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { labels } from "#api/labels.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
@@ -73,6 +74,20 @@ test("get and explain show the error of a failed step, or its exit code if the l
       ),
       err: expect.stringContaining("the log of a failed step could not be read"),
     });
+});
+
+test("get offers to debug a failed job that still has its files", async () => {
+  const job = { "runs-on": "bash", steps: [{ run: "exit 1" }] };
+  await cluster.create(workflowRuns, workflowRun("both", { first: job, second: job }));
+  await untilPhase("both", "Failed");
+  const offeredJob = async () => /To debug job (\w+) /.exec((await krt("workflow", "get", "both")).out)?.[1];
+  const offered = await offeredJob();
+
+  const workspaces = cluster.client.of(persistentWorkspaces);
+  const labelSelector = `${labels.workflowRun}=both,${labels.job}=${offered}`;
+  for (const { metadata } of (await workspaces.list({ namespace, labelSelector })).items)
+    await workspaces.delete(metadata);
+  await expect.poll(offeredJob).toBe(offered === "first" ? "second" : "first");
 });
 
 test("watch, get and explain show a command that approves a gate in a called Workflow", async () => {
