@@ -25,3 +25,12 @@ test.each([
 ])("the cause is %s for %j", (cause, output) => {
   expect(diagnose(output).cause).toBe(cause);
 });
+
+test("an HTTP index that pip ignores is not reported as a missing package", () => {
+  const output = [
+    "WARNING: The repository located at mirror is not a trusted or secure host and is being ignored.",
+    "ERROR: Could not find a version that satisfies the requirement greeting (from versions: none)",
+    notFound,
+  ];
+  expect(diagnose(output.join("\n")).explanation).toContain("PIP_TRUSTED_HOST");
+});

@@ -57,6 +57,11 @@ const causes = [
     /ResolutionImpossible|conflicting dependencies|incompatible with the declared conflicts|version solving failed/,
     conflictAdvice,
   ],
+  [
+    "missing",
+    /is not a trusted or secure host.*No matching distribution/s,
+    "pip ignores an index that uses HTTP; use HTTPS, or set PIP_TRUSTED_HOST to the index's host in the installer's variables",
+  ],
   // pip says the same if the index answers with an error.
   [
     "missing",
