@@ -115,7 +115,7 @@ const openSession: Rule = ({ steps }) =>
 export function whyNotReusable(workspace: WorkspaceFacts | undefined): string | undefined {
   if (workspace === undefined || workspace.phase === "Released") return "its workspace no longer exists";
   if (workspace.mode === "DedicatedPod") return "its workspace is deleted with its dedicated Pod";
-  if (workspace.phase === "Lost") return "its Pod was lost, along with its files";
+  if (workspace.phase === "Lost") return "its Pod was lost or replaced, along with its files";
   return workspace.phase === "Bound" || workspace.awaitsFirstRun ? undefined : "its workspace is not bound to a Pod";
 }
 
