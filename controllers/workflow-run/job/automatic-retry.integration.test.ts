@@ -147,22 +147,29 @@ test("a call is retried if fail-fast ends a called run that has not started", as
   expect(await jobStatus()).toMatchObject({ phase: "Queued", attempt: 2 });
 });
 
-test.each<[string, number, (run: string) => Promise<unknown>]>([
-  ["a Stop", 1, (run) => fixture.requestAction(run, "Stop")],
-  ["a Terminate", 1, (run) => fixture.requestAction(run, "Terminate")],
-  ["no user action", 2, async () => {}],
-])("after %s, a call that times out before its called run starts is in attempt %i", async (_, attempt, decide) => {
+/** Returns the name of a called run that has not started. Its caller has a timeout, below a job with `retry`. */
+async function startPendingCall(): Promise<string> {
   delayStart("b");
   await store("inner", { jobs: { a: job(["s"]) } });
   await store("middle", { timeout: "1m", jobs: { b: { uses: "inner" } } });
   await fixture.run("ci", { a: { uses: "middle", retry } });
   await fixture.plane.elapse(2000);
+
   const inner = (await fixture.status((await jobStatus())?.workflowRunName ?? "")).jobs?.b?.workflowRunName ?? "";
   expect((await fixture.status(inner)).phase).toBe("Pending");
+  return inner;
+}
 
-  await decide(inner);
+test("a call is retried if it times out before its called run starts", async () => {
+  await startPendingCall();
   await fixture.plane.elapse(65_000);
-  expect((await jobStatus())?.attempt).toBe(attempt);
+  expect(await jobStatus()).toMatchObject({ phase: "Queued", attempt: 2 });
+});
+
+test.each(["Stop", "Terminate"])("a %s of a called run that has not started is not retried", async (action) => {
+  await fixture.requestAction(await startPendingCall(), action);
+  await fixture.plane.elapse(5000);
+  expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
 });
 
 test.each([
