@@ -207,16 +207,23 @@ testCombinations(
   { rootAttempt: [undefined, 1, 2], continues: ["child", "another child"], isStopping: booleans },
   ({ rootAttempt, continues, isStopping }) => {
     const opened = { runAttempt: 2, attempt: 2, call: { name: continues.replace(" ", "-"), rootAttempt: 2 } };
-    const status: WorkflowRunStatus = { phase: "Failed", shutdown: "Stop", ...(rootAttempt && { rootAttempt }) };
+    const startTime = ago(0);
+    const status: WorkflowRunStatus = {
+      phase: "Failed",
+      startTime,
+      shutdown: "Stop",
+      ...(rootAttempt && { rootAttempt }),
+    };
     const hasEnded = continues !== "child" || rootAttempt === 2;
+    const failure = { reason: "JobFailed", message: containing("child"), noRetry: true } as const;
     return {
       statechart,
       status: { phase: "Running", attempt: 2, opened, workflowRunName: "child", ...(isStopping && stopping) },
       objects: { plan: planWith(call), observed: { children: named({ metadata, spec: {}, status }) } },
       // A stopping job has stopped the child itself.
       reports: isStopping
-        ? { CHILD_ENDED: hasEnded && { now } }
-        : { CHILD_FAILED: hasEnded && { reason: "JobFailed", message: containing("child"), noRetry: true, now } },
+        ? { CHILD_ENDED: hasEnded && { startTime, now } }
+        : { CHILD_FAILED: hasEnded && { ...failure, startTime, now } },
     };
   },
 );
@@ -226,7 +233,8 @@ testCombinations(
   { wasStopped: booleans, state: ["running", "stopping", "timed out"] },
   ({ wasStopped, state }) => {
     const phase = state === "running" ? "Stopping" : "Failed";
-    const status: WorkflowRunStatus = { phase, ...(wasStopped && { shutdown: "Stop" }) };
+    const startTime = ago(0);
+    const status: WorkflowRunStatus = { phase, startTime, ...(wasStopped && { shutdown: "Stop" }) };
     const reason = state === "timed out" ? "TimedOut" : "Stopped";
     const request = { reason: "Terminated", message: "why" } as const;
     const run = { phase: "Stopping", ...request } as const;
@@ -242,7 +250,22 @@ testCombinations(
       reports:
         state === "running"
           ? { CANCEL: { ...request, ...(wasStopped && { noRetry: true }), now } }
-          : { CHILD_ENDED: { ...(wasStopped && state === "timed out" && { noRetry: true }), now } },
+          : { CHILD_ENDED: { ...(wasStopped && state === "timed out" && { noRetry: true }), startTime, now } },
+    };
+  },
+);
+
+testCombinations(
+  "who has stopped a called run that never started",
+  { shutdown: ["Stop", "Terminate"], reason: ["Stopped", "TimedOut"] },
+  ({ shutdown, reason }) => {
+    const status: WorkflowRunStatus = { phase: "Failed", shutdown };
+    return {
+      statechart,
+      status: { attempt: 1, workflowRunName: "child", ...stopping, reason },
+      objects: { plan: planWith(call), observed: { children: named({ metadata, spec: {}, status }) } },
+      // The job itself terminates such a run, whatever its own reason is.
+      reports: { CHILD_ENDED: { ...(shutdown === "Stop" && { noRetry: true }), now } },
     };
   },
 );
