@@ -1,7 +1,7 @@
 import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect } from "vitest";
+import { expect, vi } from "vitest";
 import type { Cluster } from "#sdk/index.ts";
 
 const runtime = "bash";
@@ -24,7 +24,7 @@ export async function storeAddOns(cluster: Cluster): Promise<void> {
 /** Checks everything that {@link storeAddOns} stored. */
 export async function expectAddOns(cluster: Cluster): Promise<void> {
   const call = () => cluster.callFunction("kept", {});
-  await expect.poll(call, { timeout: 120_000, interval: 500 }).toBe("served\n");
+  await vi.waitFor(async () => expect(await call()).toBe("served\n"), { timeout: 120_000, interval: 500 });
   expect(await cluster.getFunction("kept")).toMatchObject({ revision: 1 });
   expect(await Array.fromAsync(cluster.batchResults("kept"))).toMatchObject(
     Array.from({ length: 200 }, (_, index) => ({ index, stdout: `item ${index}\n` })),

@@ -1,11 +1,14 @@
-import { expect } from "vitest";
+import { expect, vi } from "vitest";
 import { labels } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { timestamp } from "#util/time.ts";
 
 const name = "scheduled";
-const polling = { timeout: 120_000, interval: 250 };
+
+/** Replaces `expect.poll`, which cannot tell which of several concurrent tests has called it. */
+const eventually = (check: () => Promise<void>): Promise<void> =>
+  vi.waitFor(check, { timeout: 120_000, interval: 250 });
 
 /** Returns the scheduled runs, oldest first. */
 async function listRuns(client: Client, namespace: string) {
@@ -29,14 +32,14 @@ export async function startSchedule(client: Client, namespace: string): Promise<
   const jobs = { wait: { "runs-on": "bash", steps: [{ name: "gate", suspend: {} }] } };
   await api.create({ metadata, spec: { inputs: { entry: { required: true } }, on: { schedule }, jobs } });
   const status = async () => (await api.get(metadata)).status;
-  await expect.poll(status, polling).toHaveProperty("nextScheduleTime");
+  await eventually(async () => expect(await status()).toHaveProperty("nextScheduleTime"));
   // Backdating makes both entries due at once.
   const since = timestamp(now.getTime() - 120_000);
   const schedules = (await status())?.schedules?.map((entry) => ({ ...entry, since }));
   await api.patch(metadata, { status: { schedules, lastScheduleTime: null } }, { subresource: "status" });
   const runs = () => listRuns(client, namespace);
-  await expect.poll(runs, polling).toMatchObject([{ phase: "Suspended" }, { phase: "Suspended" }]);
-  await expect.poll(status, polling).toHaveProperty("lastScheduleTime");
+  await eventually(async () => expect(await runs()).toMatchObject([{ phase: "Suspended" }, { phase: "Suspended" }]));
+  await eventually(async () => expect(await status()).toHaveProperty("lastScheduleTime"));
   const daily = (await runs()).find(({ entry }) => entry === "daily");
   await client.of(workflowRuns).delete({ name: daily?.name ?? "", namespace });
 }
@@ -50,15 +53,14 @@ export async function expectSchedule(client: Client, namespace: string): Promise
     const { lastScheduleTime = "", nextScheduleTime = "" } = (await client.of(workflows).get(metadata)).status ?? {};
     return (Date.parse(nextScheduleTime) - Date.parse(lastScheduleTime)) / 60_000;
   }
-  await expect.poll(minutesBetweenLastAndNext, polling).toBeGreaterThan(1);
+  await eventually(async () => expect(await minutesBetweenLastAndNext()).toBeGreaterThan(1));
   const waiting = { entry: "forbid", phase: "Suspended" };
   const runs = await listRuns(client, namespace);
   expect(runs).toMatchObject([waiting]);
   const workflowRef = { name: runs[0]?.name ?? "" };
   await client.of(workflowActions).create({ metadata, spec: { workflowRef, action: "Resume" } });
-  await expect
-    .poll(() => listRuns(client, namespace), polling)
-    .toMatchObject([{ ...workflowRef, phase: "Succeeded" }, waiting]);
+  const resumed = { ...workflowRef, phase: "Succeeded" };
+  await eventually(async () => expect(await listRuns(client, namespace)).toMatchObject([resumed, waiting]));
   // A waiting run would keep its Pod from draining.
   await client.of(workflows).delete(metadata);
   for (const run of await listRuns(client, namespace)) await client.of(workflowRuns).delete({ ...run, namespace });

@@ -1,5 +1,5 @@
 /** WorkflowRuns whose data is outside their own object: in the archive, and in status pages. */
-import { expect } from "vitest";
+import { expect, vi } from "vitest";
 import { archivedWorkflowRuns } from "#api/archive/api.ts";
 import { isArchived } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -39,7 +39,7 @@ export async function storeRuns(client: Client): Promise<StoredRuns> {
   await api.create({ metadata: archived, spec: { jobs } });
   await until(client, workflowRuns, archived, isArchived, timeout);
   await api.delete(archived);
-  await expect.poll(() => ignoreNotFound(api.get(archived)), { timeout }).toBeUndefined();
+  await vi.waitFor(async () => expect(await ignoreNotFound(api.get(archived))).toBeUndefined(), { timeout });
 
   const produce = 'echo "n=${{ matrix.n }}" | tee "$KRUNTIME_OUTPUTS" "$KRUNTIME_ARTIFACTS_DIR/part-${{ matrix.n }}"';
   await api.create({ metadata: large, spec: { jobs: oversizedJobs(produce, "exit") } });

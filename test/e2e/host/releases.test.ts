@@ -22,7 +22,8 @@ import { expectSource, storeSource } from "#test/support/upgrade-source.ts";
 import { expectRuns, storeRuns } from "#test/support/upgrade-stored-runs.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 
-describe.each(releases)("compatibility with $commit", (release) => {
+// The releases run concurrently, because each schedule waits for the next minute.
+describe.concurrent.each(releases)("compatibility with $commit", (release) => {
   const { commit, hasAddOns, hasSchedule, hasStoredRuns, hasDurableJobs, hasSources } = release;
   let checkout: string;
   beforeAll(async () => {
