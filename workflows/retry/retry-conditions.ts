@@ -23,15 +23,23 @@ export function isNowExcluded(job: JobPlan, jobs: Jobs, values: RunValues): bool
 export function isCleanupJob(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
   const reason = memberOf(jobs, job.id)?.reason;
   if (job.if?.asksStatus !== true || reason === "ConditionNotMet" || reason === "LeftOut") return false;
-  const situations = [
-    withAncestors(job, jobs, "Failed"),
-    withAncestors(job, jobs, "Cancelled"),
-    ...(holds(job, jobs, values) ? [] : [jobs]),
-  ];
-  return situations.some(
-    (situation) => holds(job, situation, values, "Stopped") || holds(job, situation, values, "TimedOut"),
+
+  return (
+    holdsWhileStopping(job, withAncestors(job, jobs, "Failed"), values) ||
+    holdsWhileStopping(job, withAncestors(job, jobs, "Cancelled"), values) ||
+    ranOnlyForStop(job, jobs, values)
   );
 }
+
+/** The condition is evaluated as it was when the job ran, because it can use `run.attempt`. */
+function ranOnlyForStop(job: JobPlan, jobs: Jobs, values: RunValues): boolean {
+  const attempt = memberOf(jobs, job.id)?.opened?.runAttempt ?? 1;
+  const oldValues = { ...values, run: { ...values.run, attempt } };
+  return !holds(job, jobs, oldValues) && holdsWhileStopping(job, jobs, oldValues);
+}
+
+const holdsWhileStopping = (job: JobPlan, jobs: Jobs, values: RunValues): boolean =>
+  holds(job, jobs, values, "Stopped") || holds(job, jobs, values, "TimedOut");
 
 /**
  * Whether a job's condition would be true if its dependencies ended in these phases. An undefined phase keeps the last
