@@ -164,7 +164,9 @@ function runAttempt(
   let keepsStopReason = false;
   function* observeTimeout(): Task {
     yield hasTimedOut;
-    keepsStopReason = !hasCleanupJobsLeft(run);
+    keepsStopReason = true;
+    yield () => hasCleanupJobsLeft(run);
+    keepsStopReason = false;
   }
   let outcome: AttemptOutcome = { phase: "Stuck" };
   let problem: string | undefined;

@@ -75,12 +75,15 @@ export function* runWorkflow(state: RunState, prepare?: (run: RunState) => Task<
   };
 }
 
-/** Reports whether a stopped run still has a called Workflow, or a job that its condition may keep running. */
+/** Reports whether a stopped run still has a called Workflow, or a job that is not stopping and may run. */
 export function hasCleanupJobsLeft(run: RunState): boolean {
   return Object.entries(run.workflow.jobs).some(([id, job]) => {
     if (run.jobs.has(id)) return false;
     if (!dependenciesOf(run.workflow, id).every((need) => run.jobs.has(need))) return hasStatusFunction(job.if);
-    return job.uses !== undefined || holds(job.if, runContexts(run), jobStatus(run, id, true));
+
+    const instances = [...run.isWindingDown].filter(([key]) => key.startsWith(`${id} `));
+    if (instances.length === 0) return holds(job.if, runContexts(run), jobStatus(run, id, true));
+    return instances.some(([, isWindingDown]) => !isWindingDown());
   });
 }
 
@@ -177,12 +180,20 @@ const continuesOnError = ({ job, contexts }: Instance): boolean =>
 
 function* runInstance(instance: Instance): Task<JobResult> {
   const { run, job } = instance;
+  markQueued(instance);
   const result = yield* job.concurrency
     ? withSlot(instance, runInGroup({ ...instance, limits: [] }))
     : runAttempts(instance);
+  run.isWindingDown.set(instance.key, () => true);
+
   const isTolerated = result.phase === "Failed" && continuesOnError(instance);
   if (isTolerated) run.applied.add("job: continue-on-error");
   return { ...result, isTolerated };
+}
+
+/** A called Workflow can have cleanup jobs, so a cancelled call has more than cleanup steps left. */
+function markQueued({ run, job, key, isCancelled }: Instance): void {
+  run.isWindingDown.set(key, job.uses === undefined ? isCancelled : never);
 }
 
 function* withSlot({ run, limits, isCancelled, isHeld }: Instance, work: Task<JobResult>): Task<JobResult> {
@@ -229,6 +240,7 @@ function* runAttempts(instance: Instance): Task<JobResult> {
   if (!hasInputs(instance) || lacksSource(run, job)) return isCancelled() ? interrupted : { phase: "Failed" };
   for (let failures = 0; ; failures++) {
     const attempt = instance.countAttempt(failures);
+    markQueued(instance);
     if (failures > 0) yield anyOf(isCancelled, run.time.after(backoffOf(job.retry, failures)));
     const result = yield* withSlot(instance, runLimitedAttempt(instance, attempt));
     if (result.isInterrupted && failures > 0) return { phase: "Cancelled" };

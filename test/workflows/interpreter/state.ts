@@ -126,6 +126,8 @@ export interface RunState extends Environment {
   readonly continuedCalls: Map<string, ContinuedCall>;
   /** The highest attempt number of each job and its instances. A Retry continues from there. */
   readonly attempts: Map<string, number>;
+  /** For each instance that has begun, by {@link instanceKey}: whether it has at most its cleanup steps left. */
+  readonly isWindingDown: Map<string, Predicate>;
   readonly git: GitState;
   readonly waitingGates: Set<Gate>;
   readonly slots: { free: number };
@@ -283,6 +285,7 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
   continuedJobs: new Map<string, KeptWork>(),
   continuedCalls: new Map<string, ContinuedCall>(),
   attempts: new Map<string, number>(),
+  isWindingDown: new Map<string, Predicate>(),
   waitingGates: new Set<Gate>(),
   slots: { free: Infinity },
 });

@@ -70,6 +70,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     isPodStarting: job.isolation === "Pod",
   };
   const hasTimedOut = run.time.timeout(timeoutOf(job));
+  run.isWindingDown.set(instance.key, anyOf(isCancelled, hasTimedOut));
   const scope = {
     run,
     workspace,
