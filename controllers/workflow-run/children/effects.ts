@@ -28,6 +28,7 @@ import { ownWorkspace, runtimeNameOf } from "../job/workspace.ts";
 import type { ObservedState } from "../run/context.ts";
 import type { Effect } from "../run/effects.ts";
 import { buildRun } from "../step/build-run.ts";
+import { mustStop } from "../step/cleanup.ts";
 import { findStep } from "../step/context.ts";
 import { neverClaimed } from "../step/observe-script.ts";
 import { earlierRunsIn, evictionThresholdFor, followUps } from "./follow-ups.ts";
@@ -130,8 +131,10 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
   async function createRun(effect: EffectOf<"createRun">, observed: ObservedState): Promise<void> {
     const context = contextOf(observed, effect.job);
     const step = context && findStep(context, effect.step, effect.parent);
-    const built = step && buildRun(step);
-    if (built === undefined) return;
+    // The reconcile that started the step can also have stopped its job, for example through fail-fast.
+    if (step === undefined || mustStop(step)) return;
+
+    const built = buildRun(step);
     if (built.ok) await create(observed, built.run, runClient, informers.runs);
     // The Runtime or the job's artifacts have changed since the step was checked.
     else if (built.reason !== "RuntimeNotFound") recordRejection(observed, effect.runName, built.message);

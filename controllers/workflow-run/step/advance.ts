@@ -17,7 +17,7 @@ import type { ActionWork, GateWork } from "#workflows/plan.ts";
 import { budgetOf, type JobContext } from "../job/context.ts";
 import { ifOwned } from "../run/context.ts";
 import { bytesOf } from "../status/budget.ts";
-import { stopsWithJob } from "./cleanup.ts";
+import { mustStop } from "./cleanup.ts";
 import { hasKind, innerScope, type StepContext, stepContext } from "./context.ts";
 import { stepActionObservers } from "./observe-action.ts";
 import { stepGateObservers } from "./observe-gate.ts";
@@ -106,7 +106,7 @@ function advanceAction(initial: StepContext<ActionWork>): StepUpdate {
       const steps = initial.scope.steps.with(initial.step.index, status);
       const context = { ...initial, stepStatus: status, jobStatus: { ...initial.jobStatus, steps } };
       // CANCEL comes first. Otherwise, the Action would succeed once its remaining steps have been skipped.
-      if (status.phase === "Stopping" || (status.phase === "Running" && !stopsWithJob(context))) {
+      if (status.phase === "Stopping" || (status.phase === "Running" && !mustStop(context))) {
         const update = advanceSteps(context, context);
         effects.push(...update.effects);
         artifacts.push(...update.artifacts);

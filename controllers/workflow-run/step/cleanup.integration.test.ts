@@ -311,6 +311,20 @@ test("an Action timeout that is seen together with a finished step starts no fur
   ]);
 });
 
+test.each([
+  ["a.0", "a.1"],
+  ["a.1", "a.0"],
+])("fail-fast that is seen together with a finished step of %s creates no Run for its next step", async (good, bad) => {
+  await fixture.run("ci", { a: jobOf(allSteps.slice(0, 2), { strategy: { matrix: { n: [1, 2] } } }) });
+  await inOnePass(async () => {
+    await fixture.finish("ci", good, "work");
+    await fixture.finish("ci", bad, "work", "Failed");
+  });
+
+  expect(await fixture.child("ci", good, "more")).toBeUndefined();
+  expect(await jobStatus(good)).toMatchObject({ phase: "Cancelled", reason: "InstanceFailed" });
+});
+
 /** Blocks the controller's writes until all of the changes have happened. */
 async function inOnePass(action: () => Promise<void>): Promise<void> {
   const { faults } = fixture.plane.api;

@@ -86,7 +86,7 @@ export const stoppingAround = (context: StepContext): StoppingParent[] =>
 export function stoppingInside(action: StepContext, inner = Infinity): StoppingParent[] {
   const { phase, reason } = action.stepStatus;
   if (phase !== "Stopping") return [];
-  const hasOwnTime = reason === "Timeout" || !stopsWithJob(action);
+  const hasOwnTime = reason === "Timeout" || !mustStop(action);
   const position = { outer: action.step.index, inner };
   return [...observeStopping(action, position), ...(hasOwnTime ? observeStopping(action, position, action) : [])];
 }
@@ -100,8 +100,9 @@ export function observeCancel(context: StepContext): StepCancelFacts | undefined
   return { stopping, checksStatus: step.if?.asksStatus === true, ...(result.ok && { value: result.holds }) };
 }
 
-export function stopsWithJob(action: StepContext): boolean {
-  const facts = observeCancel(action);
+/** Whether a step's job or Action is stopping, and the step is not part of the cleanup. */
+export function mustStop(step: StepContext): boolean {
+  const facts = observeCancel(step);
   return facts !== undefined && !runsAsCleanup(facts);
 }
 
