@@ -132,7 +132,8 @@ function* runCall(
   const result = yield* runWorkflow({
     ...run,
     ...called,
-    isSuspended: () => !canStartWork(run)(),
+    // A Stop ends the caller's suspension, but a cancelled call stays suspended until the Stop has reached it.
+    isSuspended: () => run.isSuspended() && (isCancelled() || !run.isStopping()),
     isStopping: anyOf(hasTimedOut, isStoppedByCaller),
     hasTimedOut: anyOf(hasTimedOut, allOf(isStoppedByCaller, run.hasTimedOut)),
     hasChangedInputs: run.hasChangedInputs,
