@@ -104,6 +104,13 @@ const WorkspaceSave = Type.Object(
     time: Time("Time at which the save was requested, succeeded or failed."),
     archive: Type.Optional(WorkspaceArchive("Identifies the saved files. Set when the save has succeeded.")),
     image: Type.Optional(Type.String({ description: "Image of the workspace's Pod.", maxLength: 2048 })),
+    budgetBytes: Type.Optional(
+      Type.Integer({
+        description: "The Runtime's `failedJobBudgetBytes`. Set if the files belong to a failed job.",
+        minimum: 1,
+        format: "int64",
+      }),
+    ),
     error: Type.Optional(Type.String({ description: "Why the latest attempt to save failed.", maxLength: 1024 })),
     failures: Type.Optional(Type.Integer({ description: "Number of failed attempts to save.", minimum: 1 })),
   },

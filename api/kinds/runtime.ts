@@ -158,6 +158,14 @@ const ArtifactStore = Type.Object(
         format: "int64",
       }),
     ),
+    failedJobBudgetBytes: Type.Optional(
+      Type.Integer({
+        description:
+          "Maximum number of bytes that the saved files of failed jobs in this namespace can use in the store. A job whose files do not fit loses them with its Pod. If 0, this Runtime saves no failed jobs. Has no effect without `saveWorkspaces`. Defaults to 2 GiB.",
+        minimum: 0,
+        format: "int64",
+      }),
+    ),
     logBudgetBytes: Type.Optional(
       Type.Integer({
         description:

@@ -53,6 +53,13 @@ export function savedArchive(workspace: PersistentWorkspace): string | undefined
   return isUnchanged ? spec.restoreFrom?.archive : status?.save?.archive;
 }
 
+/**
+ * Returns the archive from which a job continues instead of using this workspace. A failed restore would only fail
+ * again.
+ */
+export const archiveToMove = (workspace: PersistentWorkspace): string | undefined =>
+  workspace.status?.reason === "RestoreFailed" ? undefined : savedArchive(workspace);
+
 /** Whether the workspace's latest files are in the store, or have yet to be restored from it. */
 export const dependsOnStore = (workspace: PersistentWorkspace): boolean =>
   workspace.status?.save?.archive !== undefined || pendingRestore(workspace) !== undefined;

@@ -59,6 +59,9 @@ artifacts:
   # Maximum number of bytes that the compressed installations of dependencies can use in the store. Set this to 0 to let each Pod
   # install separately. Defaults to 2 GiB.
   installationBudgetBytes: null
+  # Maximum number of bytes that the saved files of failed jobs can use in the store. Set this to 0 to save no failed jobs.
+  # Defaults to 2 GiB.
+  failedJobBudgetBytes: null
   # How long new artifacts are kept after their run has finished, such as `168h`. If empty, they are kept as long as their run.
   artifactRetention: ""
   # Maximum number of bytes in one artifact. Defaults to 4 GiB. The workspace volumes must have space for an artifact, and the

@@ -7,6 +7,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { workflowSecrets } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
+import { holdsRuns } from "#api/workspaces/save.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { hasFailed } from "#sdk/workflows/failures.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
@@ -62,7 +63,7 @@ export async function readStepSettings(target: ExecTarget, cluster: ClusterConte
   const trusted = found.filter(({ run }) => run.spec.workspace?.name === workspace.metadata.name);
   const lastScript = trusted.find(({ run }) => !isBuiltInAction(run));
   const chosen = trusted.find(({ step }) => step === failed) ?? lastScript ?? trusted[0];
-  const copied = chosen && copyOf(chosen, target.directory);
+  const copied = chosen && copyOf(chosen, target);
   const maskedKeys = found[0]?.run.spec.mode?.task?.shared?.maskedKeys;
   const ownEnv = chosen?.run.spec.mode?.task?.shared?.ownEnv;
 
@@ -112,12 +113,16 @@ async function readRuns(
 const isBuiltInAction = ({ spec }: Run): boolean => findRequest(spec.source?.inline)?.native === true;
 
 /** Omits the setting that made the step fail before its program started, because the command would fail as well. */
-function copyOf({ step, run: { spec, status } }: StepRun, directory: string | undefined) {
+function copyOf({ step, run: { spec, status } }: StepRun, { directory, workspace }: ExecTarget) {
   const warnings: string[] = [];
   let { env = [], identity } = spec;
   let workingDir = directory ?? spec.mode?.task?.workingDir;
   const { disk, ...otherLimits } = spec.resources?.limits ?? {};
   const limits = { ...otherLimits, ...(disk !== undefined && status?.reason !== "DiskLimitExceeded" && { disk }) };
+  // A command that restores the files chooses their Pod, which must be large enough for a Retry. Any other command
+  // leaves the requests out, so that it does not wait for the capacity of the whole job.
+  const requests = holdsRuns(workspace) ? spec.resources?.requests : undefined;
+  const resources = { ...(requests && { requests }), ...(Object.keys(limits).length > 0 && { limits }) };
 
   if (status?.reason === "SecretNotAvailable") {
     env = env.map(withOptionalReference);
@@ -141,8 +146,7 @@ function copyOf({ step, run: { spec, status } }: StepRun, directory: string | un
     spec: {
       ...(variables.length > 0 && { env: variables }),
       ...(identity && { identity }),
-      // The requests are left out, so that the command does not wait for the capacity of the whole job.
-      ...(Object.keys(limits).length > 0 && { resources: { limits } }),
+      ...(Object.keys(resources).length > 0 && { resources }),
     },
     workingDir: github === undefined ? workingDir : undefined,
     script: github?.script,

@@ -2,8 +2,10 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { archiveToMove, pendingSave } from "#api/workspaces/save.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
+import { waitForSave } from "#sdk/runs/workspaces.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
 import { childWorkspaceName, workspaceFacts } from "#workflows/children/workspace.ts";
 import { CliError } from "../errors.ts";
@@ -15,8 +17,9 @@ export async function findWorkspace(
   owner: WorkflowRun,
   id: string,
   { phase, steps, workflowRunName, attempt = 1, collision = 0, opened, origin }: JobStatus,
-  { client, namespace }: ClusterContext,
+  cluster: ClusterContext,
 ): Promise<PersistentWorkspace> {
+  const { client, namespace } = cluster;
   const unavailable = (reason: string | undefined, advice: string) =>
     new CliError(`cannot run a command in job "${id}", because ${reason}`, { advice, exitCode: exitCodes.rejected });
   if (workflowRunName !== undefined)
@@ -27,11 +30,19 @@ export async function findWorkspace(
 
   const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
   const found = await ignoreNotFound(client.of(persistentWorkspaces).get({ name, namespace }));
-  const reason = whyNotReusable(found && isChildOf(found, owner) ? workspaceFacts(found) : undefined);
-  if (found === undefined || reason !== undefined)
+  let workspace = found && isChildOf(found, owner) ? found : undefined;
+  if (workspace && pendingSave(workspace.status) !== undefined) workspace = await waitForSave(workspace, cluster);
+  if (workspace && phase !== "Succeeded" && isRestorable(workspace)) return workspace;
+
+  const reason = whyNotReusable(workspaceFacts(workspace));
+  if (workspace === undefined || reason !== undefined)
     throw unavailable(
       reason,
-      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space, or the capacity of their Pod. To keep files longer, store them as artifacts.",
+      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod before they were saved. They are deleted earlier if other work needs the disk space. To keep files longer, store them as artifacts.",
     );
-  return found;
+  return workspace;
 }
+
+/** Whether the controller restores the workspace on another Pod when a Run refers to it. */
+const isRestorable = (workspace: PersistentWorkspace): boolean =>
+  workspace.metadata.deletionTimestamp === undefined && archiveToMove(workspace) !== undefined;

@@ -95,9 +95,9 @@ export async function runInteractively(
   throw result.reason instanceof SessionEndedError ? endedEarly(session.name, ended, result.reason) : result.reason;
 }
 
-/** The scheduler would keep the session waiting forever, because a workspace cannot change its Pod. */
+/** The scheduler would keep the session waiting forever, because only a saved workspace can change its Pod. */
 async function rejectOldPod({ status }: PersistentWorkspace, { client, namespace, env }: ClusterContext) {
-  const name = status?.boundPod;
+  const name = status?.save?.archive === undefined ? status?.boundPod : undefined;
   // A user who may not read Pods gets the scheduler's message instead.
   const pod =
     name &&
@@ -184,7 +184,7 @@ async function close(session: Session, { clock }: Environment): Promise<Run | un
 function endedEarly(name: string, run: Run | undefined, cause: Error): CliError {
   return new CliError(`session ${name} has ended: ${printable(run?.status?.message ?? cause.message)}`, {
     cause,
-    advice: "You can open a new session for as long as the job's Pod has its files.",
+    advice: "You can open a new session for as long as the job's files are kept.",
     exitCode: run?.status?.phase === "Timeout" ? exitCodes.attemptTimeout : exitCodes.noExitCode,
   });
 }

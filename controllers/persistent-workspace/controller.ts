@@ -1,10 +1,11 @@
 import type { PersistentWorkspace, PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
-import type { Runtime } from "#api/kinds/runtime.ts";
+import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
+import { failedJobBudgetOf } from "#api/runtimes/spec.ts";
 import { withKstatus } from "#api/status/kstatus.ts";
 import { withStatus } from "#api/status/with-status.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
@@ -37,6 +38,7 @@ import {
 import { parseTime } from "#util/time.ts";
 import { hasDestination, needsDestination } from "./destination.ts";
 import { evictionRequestFor, watchEvictionRequests } from "./eviction.ts";
+import { failedJobBudgetFor } from "./failed-jobs.ts";
 import { isOfRunningJob, isPending } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { lossOfPod, type ObservedState, workspaceObservers } from "./observe.ts";
@@ -124,7 +126,7 @@ export function createPersistentWorkspace(
     if (old !== undefined && next === undefined && isIsolated(old)) wakeUnbound(runtimeOf(old));
   });
   informers.runtimes.onChange((old, next) => {
-    if (old !== undefined && next !== undefined && old.spec.saveWorkspaces === next.spec.saveWorkspaces) {
+    if (old !== undefined && next !== undefined && savesAlike(old.spec, next.spec)) {
       if (old.metadata.generation !== next.metadata.generation) wakeUnbound(keyOf(next));
       return;
     }
@@ -216,6 +218,7 @@ export function createPersistentWorkspace(
       podNamed: (name) => informers.pods.get(`${namespace}/${name}`),
       activeRuns,
       saving: gatherSaving(workspace, informers.runtimes.get(runtime)),
+      failedJobBudget: failedJobBudgetFor(workspace, informers),
       lacksDestination: lacksDestination(workspace),
       evictionRequest: evictionRequestFor(workspace, informers),
       lastCompletion: lastUse.of(key, status),
@@ -392,6 +395,9 @@ export function createPersistentWorkspace(
 
   return { ...controller, onPodRejected };
 }
+
+const savesAlike = (a: RuntimeSpec, b: RuntimeSpec): boolean =>
+  a.saveWorkspaces === b.saveWorkspaces && failedJobBudgetOf(a) === failedJobBudgetOf(b);
 
 const isCandidate = (pod: Pod) =>
   isReady(pod) && !isDeleting(pod) && !hasEnded(pod) && !isDraining(pod) && !isIsolated(pod);

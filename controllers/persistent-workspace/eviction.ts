@@ -2,21 +2,30 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { keyOf } from "#api/meta.ts";
 import { isMarkedForRemoval } from "#api/runtimes/retirement.ts";
+import { dependsOnStore } from "#api/workspaces/save.ts";
 import { diskReportOf } from "#controllers/agent-reports.ts";
 import type { Informers } from "#controllers/informers.ts";
+import { isReady } from "#controllers/pods.ts";
+import { failedJobBudgetFor } from "./failed-jobs.ts";
 
 /** Returns why the bound Pod should no longer hold the workspace, or undefined if the workspace can stay. */
-export function evictionRequestFor(
-  { metadata, spec, status }: PersistentWorkspace,
-  informers: Informers,
-): string | undefined {
+export function evictionRequestFor(workspace: PersistentWorkspace, informers: Informers): string | undefined {
+  const { metadata, spec, status } = workspace;
   const pod = informers.pods.get(`${metadata.namespace}/${status?.boundPod}`);
   if (pod === undefined) return undefined;
   const { name, uid } = pod.metadata;
   if (diskReportOf(informers.leases.get(keyOf(pod)), uid).evict.includes(metadata.uid))
     return `Pod ${name} needs the disk space`;
   const isAutoscaled = informers.runtimes.get(`${metadata.namespace}/${spec.runtime}`)?.spec.autoscaling !== undefined;
-  return isAutoscaled && isMarkedForRemoval(pod) ? `Pod ${name} is being removed` : undefined;
+  if (!isAutoscaled || !isMarkedForRemoval(pod)) return undefined;
+
+  const removal = `Pod ${name} is being removed`;
+  if (failedJobBudgetFor(workspace, informers) === undefined) return removal;
+
+  // The removal waits for the save of a failed job, but not for a second try, or for an agent that may be dead.
+  if (dependsOnStore(workspace)) return undefined;
+  if (status?.save?.failures) return `${removal}, and the files could not be saved: ${status.save.error}`;
+  return isReady(pod) ? undefined : removal;
 }
 
 /**

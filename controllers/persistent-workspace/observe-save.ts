@@ -23,6 +23,8 @@ export interface SaveState {
   readonly activeRuns: number;
   /** Set if the Runtime has `saveWorkspaces`. */
   readonly saving?: SaveSupport | undefined;
+  /** Set if the workspace belongs to a failed job whose files are saved. */
+  readonly failedJobBudget?: number | undefined;
   /** Whether no other Pod could continue the job. Set only for a running job on a cordoned node. */
   readonly lacksDestination?: boolean | undefined;
 }
@@ -81,7 +83,7 @@ export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context
     return activePod(context, status) ? undefined : { message: "the Pod ended before the save had finished", now };
   },
   SAVE_NEEDED(context, status) {
-    const { workspace, activeRuns, saving, now, hasPassed } = context;
+    const { workspace, activeRuns, saving, failedJobBudget: budgetBytes, now, hasPassed } = context;
     const reason = saveReason(context, status);
     if (reason === undefined || problemOf(context) !== undefined) return undefined;
     const { time, failures = 0 } = status.save ?? {};
@@ -89,19 +91,22 @@ export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context
       failures > 0 && !hasPassed((parseTime(time) ?? 0) + exponentialDelay(failures, firstBackoffMs, maxBackoffMs));
     // Only one status write can be based on this version.
     const request = `${workspace.metadata.uid}-${workspace.metadata.resourceVersion}`;
-    return { reason, request, image: saving?.image, isOfJob: isOfJob(workspace), activeRuns, isBackingOff, now };
+    const details = { image: saving?.image, ...(budgetBytes && { budgetBytes }) };
+    return { reason, request, ...details, ...jobUse(context), activeRuns, isBackingOff, now };
   },
   SAVE_UNSUPPORTED(context, status) {
     const reason = saveReason(context, status);
     const message = problemOf(context);
     if (reason === undefined || message === undefined) return undefined;
-    return { reason, message, isOfJob: isOfJob(context.workspace), now: context.now };
+    return { reason, message, ...jobUse(context), now: context.now };
   },
   SAVE_UNNEEDED(context, status) {
     if (status.save === undefined || saveReason(context, status) !== undefined) return undefined;
-    return { isOfRunningJob: isOfJob(context.workspace) && !isOfFinishedJob(context.workspace) };
+    return jobUse(context);
   },
 };
+
+const jobUse = ({ workspace }: Context) => ({ isOfRunningJob: isOfJob(workspace) && !isOfFinishedJob(workspace) });
 
 const restoreReport = ({ workspace }: Context, { restoreTime }: WorkspaceFields) =>
   restoreTime === undefined ? reportOn(workspace, pendingRestore(workspace)) : undefined;
@@ -118,7 +123,8 @@ function activePod({ podNamed, hasPassed }: Context, { boundPod, boundPodUID }: 
 function saveReason(context: Context, status: WorkspaceFields): WorkspaceSave["reason"] | undefined {
   const { workspace, saving } = context;
   const { metadata, spec } = workspace;
-  if (!spec.save && (saving === undefined || isOfFinishedJob(workspace))) return undefined;
+  const isDisposable = isOfFinishedJob(workspace) && context.failedJobBudget === undefined;
+  if (!spec.save && (saving === undefined || isDisposable)) return undefined;
   if (metadata.deletionTimestamp !== undefined || (spec.restoreFrom && status.restoreTime === undefined))
     return undefined;
   const pod = activePod(context, status);

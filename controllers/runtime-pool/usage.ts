@@ -3,25 +3,23 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { functions } from "#api/resources.ts";
 import { largestOf, type Size, sizeFor, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
 import { sizingOf } from "#api/runtimes/spec.ts";
-import { hasEnded } from "#api/workflows/phases.ts";
 import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
 import { expectsSave } from "#api/workspaces/save.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { requestOfJob } from "#controllers/persistent-workspace/destination.ts";
+import { isOfFailedJob } from "#controllers/persistent-workspace/failed-jobs.ts";
 import { isOfFinishedJob, isOfJob, isOfRunningJob } from "#controllers/persistent-workspace/jobs.ts";
 import { cordonTimeOf } from "#controllers/pods.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
-import { keptFiles } from "#workflows/children/workspace.ts";
 import { Backlogs } from "./backlog.ts";
 import { concat, fitsInto, type Request } from "./demand.ts";
 import type { ObservedScaling, ScaledPod } from "./observed-scaling.ts";
@@ -87,26 +85,12 @@ export function poolUsage(informers: Informers) {
   const isUsed = (workspace: PersistentWorkspace) => informers.runs.byIndex("workspace", keyOf(workspace)).length > 0;
   const isLive = (workspace: PersistentWorkspace) =>
     isBound(workspace) && (!isOfFinishedJob(workspace) || isUsed(workspace));
-  const isOfFailedJob = (workspace: PersistentWorkspace) =>
-    isBound(workspace) && evictionThresholdOf(workspace) === "NearlyFull" && !wasCancelled(workspace);
   const isEvictable = (workspace: PersistentWorkspace) =>
     evictionThresholdOf(workspace) !== undefined && !isUsed(workspace);
   const hasFiles = (workspace: PersistentWorkspace) => workspace.status?.phase !== "Lost" && !isSaved(workspace);
   const needsSave = (workspace: PersistentWorkspace) =>
     !isDedicated(workspace) &&
     informers.runtimes.get(`${workspace.metadata.namespace}/${workspace.spec.runtime}`)?.spec.saveWorkspaces === true;
-
-  /** Whether the attempt that left these files was cancelled. Nobody is likely to debug it, so it keeps no Pod. */
-  function wasCancelled({ metadata }: PersistentWorkspace): boolean {
-    const owner = metadata.ownerReferences?.find(({ controller }) => controller);
-    const run = informers.workflowRuns.get(`${metadata.namespace}/${owner?.name}`);
-    const job = run?.status?.jobs?.[metadata.labels?.[labels.job] ?? ""];
-
-    // A Retry that continues in this workspace needs the Pod, even before it has reclaimed the workspace.
-    if (job === undefined || (keptFiles(job) !== undefined && !hasEnded(job.phase))) return false;
-    const attempt = Number(metadata.labels?.[labels.attempt] ?? 1);
-    return (job.attempts?.find(({ number }) => number === attempt) ?? job).phase === "Cancelled";
-  }
 
   function poolPod(pod: Pod): ScaledPod {
     const key = keyOf(pod);
@@ -156,7 +140,7 @@ export function poolUsage(informers: Informers) {
         return hasWorkspace((workspace) => hasFiles(workspace) && isBound(workspace));
       },
       get hasFailedJob() {
-        return hasWorkspace(isOfFailedJob);
+        return hasWorkspace((workspace) => isBound(workspace) && isOfFailedJob(workspace, informers));
       },
       get isTaken() {
         return (

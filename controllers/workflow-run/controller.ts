@@ -5,8 +5,9 @@ import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resource
 import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
 import { withKstatus } from "#api/status/kstatus.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { dependsOnStore } from "#api/workspaces/save.ts";
 import { protect } from "#controllers/archive/protection.ts";
-import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { type ControllerDeps, type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isDraining } from "#controllers/pods.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.ts";
@@ -115,6 +116,10 @@ export function createWorkflowRunController(
   });
   informers.runs.onChange((old, next) => {
     const owner = ownerOf(next);
+    // A user's Run may need the saved files of a finished job.
+    if (old === undefined && owner === undefined && next?.spec.workspace !== undefined)
+      wakeOwner(informers.workspaces.get(`${next.metadata.namespace}/${next.spec.workspace.name}`));
+
     const state = owner && states.get(owner.uid);
     if (owner === undefined || !idlesSlot(next, state)) return wakeOwner(next ?? old, isRoutine(old, next));
 
@@ -277,7 +282,8 @@ export function createWorkflowRunController(
     const parent = family.parentOf(run);
     const isContinued = retryByCaller(parent, run) !== undefined;
     const isIdle = hasEnded(run.status?.phase) && !isBusy && !isContinued;
-    if (isIdle && !ownRuns.some(needsTermination) && !ownWorkspaces.some(lacksTtl)) {
+    const hasSavedFiles = () => ownWorkspaces.some(dependsOnStore) || savedJobsOf(run).length > 0;
+    if (isIdle && !ownRuns.some(needsTermination) && !ownWorkspaces.some(lacksTtl) && !hasSavedFiles()) {
       forget(uid);
       return undefined;
     }
@@ -327,6 +333,10 @@ export function createWorkflowRunController(
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
       earlierRequests: (workspace) =>
         informers.runs.byIndex("requestsIn", `${uid}/${workspace}`)[0]?.spec.resources?.requests,
+      userRunIn: (workspace) =>
+        informers.runs
+          .byIndex("workspace", `${run.metadata.namespace}/${workspace}`)
+          .find((each) => ownerOf(each) === undefined && needsTermination(each)),
       isPodDraining(name) {
         const pod = informers.pods.get(`${run.metadata.namespace}/${name}`);
         return pod !== undefined && isDraining(pod);

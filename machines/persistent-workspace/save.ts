@@ -15,7 +15,9 @@ export interface SaveNeed {
   /** An ID that no earlier save has had. */
   readonly request: string;
   readonly image?: string | undefined;
-  readonly isOfJob: boolean;
+  /** Set for the files of a failed job. */
+  readonly budgetBytes?: number | undefined;
+  readonly isOfRunningJob: boolean;
   readonly activeRuns: number;
   /** The previous attempt has failed recently. */
   readonly isBackingOff: boolean;
@@ -31,7 +33,7 @@ export interface Failure {
   readonly now: number;
 }
 
-export interface SaveProblem extends Failure, Pick<SaveNeed, "reason" | "isOfJob"> {}
+export interface SaveProblem extends Failure, Pick<SaveNeed, "reason" | "isOfRunningJob"> {}
 
 export interface Restore {
   /** The Pod is being deleted, or no longer runs its agent. */
@@ -61,14 +63,14 @@ type GuardArgs = { readonly context: { readonly status: WorkspaceFields } };
 
 export const saveGuards = {
   /**
-   * A rollout waits for jobs and Runs instead of interrupting them. A failed save is retried after a
+   * A rollout waits for running jobs and Runs instead of interrupting them. A failed save is retried after a
    * delay, or at once if the Pod is being deleted.
    */
-  saveIsDue: (_: unknown, { reason, isOfJob, activeRuns, isBackingOff }: SaveNeed) =>
-    (reason !== "Rollout" || (!isOfJob && activeRuns === 0)) && (reason === "PodDeletion" || !isBackingOff),
-  /** The status does not report this problem yet. A job has no problem in a rollout, because the rollout waits for it. */
-  isNewSaveProblem: ({ context }: GuardArgs, { reason, isOfJob, message }: SaveProblem) =>
-    (reason !== "Rollout" || !isOfJob) && context.status.save?.error !== clip(message, maxErrorLength),
+  saveIsDue: (_: unknown, { reason, isOfRunningJob, activeRuns, isBackingOff }: SaveNeed) =>
+    (reason !== "Rollout" || (!isOfRunningJob && activeRuns === 0)) && (reason === "PodDeletion" || !isBackingOff),
+  /** The status does not report this problem yet. A running job has no problem in a rollout, which waits for it. */
+  isNewSaveProblem: ({ context }: GuardArgs, { reason, isOfRunningJob, message }: SaveProblem) =>
+    (reason !== "Rollout" || !isOfRunningJob) && context.status.save?.error !== clip(message, maxErrorLength),
   /** The Pod is not leaving. Otherwise, the archive remains the better copy of the files. */
   podStays: (_: unknown, { isPodLeaving }: Restore) => !isPodLeaving,
   /** The Saved condition does not report this error yet. */
@@ -84,8 +86,10 @@ export const saveGuards = {
 };
 
 /** Holds new Runs. The previous error remains, because it probably still applies. */
-export function requestSave(fields: WorkspaceFields, { reason, request, image, now }: SaveNeed): WorkspaceFields {
-  const save = { ...fields.save, reason, request, ...(image && { image }), time: timestamp(now) };
+export function requestSave(fields: WorkspaceFields, need: SaveNeed): WorkspaceFields {
+  const { reason, request, image, budgetBytes, now } = need;
+  const details = { ...(image && { image }), ...(budgetBytes && { budgetBytes }) };
+  const save = { ...fields.save, reason, request, ...details, time: timestamp(now) };
   const message = "the files are saved when the running Runs have finished";
   return withCondition({ ...fields, save }, { type: "Saved", status: "False", reason: "Saving", message }, now);
 }

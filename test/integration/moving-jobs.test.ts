@@ -69,6 +69,27 @@ test("jobs continue with their files, paths and masks when their Pod is deleted,
   expect((await cluster.workflowFinished("server")).status?.phase).toBe("Succeeded");
 });
 
+test("a command restores a failed job on a Pod of the job's size, where a Retry finds its changes", async () => {
+  const autoscaling = { maxReplicas: 4, maxResources: { cpu: 4 } };
+  const runtime = await cluster.create(runtimes, bashRuntime({ saveWorkspaces: true, autoscaling }, "sized"));
+  const steps = [{ run: "echo once >> log" }, { run: "test -e fixed && echo once | cmp - log" }];
+  const job = { "runs-on": "sized", resources: { requests: { cpu: 2 } }, steps };
+  await cluster.create(workflowRuns, workflowRun("failing", { build: job }));
+  expect((await cluster.workflowFinished("failing")).status?.phase).toBe("Failed");
+
+  const { items } = await cluster.client.of(persistentWorkspaces).list({ namespace });
+  const name = items.find(({ spec }) => spec.runtime === "sized")?.metadata.name ?? "";
+  const template = { metadata: { annotations: { restarted: "true" } } };
+  await cluster.client.of(runtimes).patch(runtime.metadata, { spec: { template } });
+  await cluster.until(persistentWorkspaces, name, ({ status }) => status?.phase === "Lost");
+
+  const command = await krt("workflow", "exec", "failing", "--", "sh", "-c", "cat log; touch fixed");
+  expect(command).toMatchObject({ code: 0, out: "once\n" });
+  expect(await krt("workflow", "retry", "failing", "--from-failed-step")).toMatchObject({ code: 0 });
+  const retried = await cluster.until(workflowRuns, "failing", ({ status }) => status?.phase === "Succeeded");
+  expect(retried.status?.jobs?.build?.attempt).toBe(2);
+});
+
 test("krt restores only a workspace that is saved", async () => {
   const { metadata } = await cluster.create(persistentWorkspaces, {
     metadata: { name: "old", namespace },

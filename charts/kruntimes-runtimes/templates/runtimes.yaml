@@ -58,6 +58,9 @@ spec:
     {{- if not (kindIs "invalid" $.Values.artifacts.installationBudgetBytes) }}
     installationBudgetBytes: {{ int64 $.Values.artifacts.installationBudgetBytes }}
     {{- end }}
+    {{- if not (kindIs "invalid" $.Values.artifacts.failedJobBudgetBytes) }}
+    failedJobBudgetBytes: {{ int64 $.Values.artifacts.failedJobBudgetBytes }}
+    {{- end }}
     {{- if eq $store "included" }}
     driver: S3
     s3:

@@ -19,10 +19,11 @@ import { workspaceDueTime } from "#machines/job/retry.ts";
 import { clip } from "#machines/lib/text.ts";
 import { runLanes } from "#util/lanes.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
-import { childWorkspace, keptFiles } from "#workflows/children/workspace.ts";
+import { type ChildWorkspaceInput, childWorkspace, keptFiles } from "#workflows/children/workspace.ts";
 import { groupsAround } from "../concurrency/members.ts";
 import { childKinds } from "../job/child-kinds.ts";
 import { type JobContext, storedJobContext } from "../job/context.ts";
+import { dueRestores } from "../job/finished-files.ts";
 import { podOf } from "../job/pod.ts";
 import { ownWorkspace, runtimeNameOf } from "../job/workspace.ts";
 import type { ObservedState } from "../run/context.ts";
@@ -250,11 +251,24 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
 
   /** Deleting a workspace releases its Pod. */
   async function deleteWorkspace(workspace: PersistentWorkspace, reason: string): Promise<void> {
+    // A workspace that has a TTL can still discard its save.
+    const ifUnchanged = workspace.spec.ttlSecondsAfterUnused !== undefined;
     try {
-      await deleteObject(deps, persistentWorkspaces, workspace, { reason });
+      await deleteObject(deps, persistentWorkspaces, workspace, { reason, ...(ifUnchanged && { ifUnchanged }) });
     } catch (error) {
       if (!isNotFound(error) && !isConflict(error)) throw error; // deleted, or replaced by an object with the same name
     }
+  }
+
+  /** The job has finished, so a rejection has nothing to fail, and is retried like any other error. */
+  async function restoreFinished(input: ChildWorkspaceInput): Promise<void> {
+    const { metadata, spec, ...type } = withGroups(childWorkspace(input), input.owner);
+    const workspace = {
+      ...type,
+      metadata: { ...metadata, annotations: { ...metadata.annotations, [annotations.evictWhen]: "NearlyFull" } },
+      spec: { ...spec, ttlSecondsAfterUnused: options.workspaceTtlSeconds },
+    };
+    informers.workspaces.noteWrite(await workspaceClient.create(workspace));
   }
 
   /** The files of a job that has filled its Pod's disk are deleted at once. */
@@ -291,6 +305,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
         name: workspace.metadata.name,
         do: () => deleteWorkspace(workspace, "the files of its job are saved, so the job releases its Pod"),
       })),
+      ...dueRestores(observed, status).map((input) => ({ name: input.job.id, do: () => restoreFinished(input) })),
       ...resumed.map((workspace) => ({ name: workspace.metadata.name, do: () => setSave(workspace, null) })),
       ...unneeded.map((workspace) => ({
         name: workspace.metadata.name,

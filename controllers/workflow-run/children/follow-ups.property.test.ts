@@ -61,7 +61,7 @@ function expectedFollowUps(situation: ValueOf<typeof workspaces>) {
   const isOfEarlierAttempt = job !== undefined && job.attempt === 2 && attempt === 1 && !situation.isRelabelled;
   const isKeptForever = !hasTtl && !isDeleted;
   const hasMoved = job?.isMoving === true && situation.archive === "moved";
-  const saved = hasMoved && !isDeleted && (isOfEarlierAttempt || !hasTtl);
+  const saved = hasMoved && !isDeleted;
 
   const keepsFiles = job?.keepsFiles === true && job.attempt === 2;
   const isFirstName = attempt === 1 && collision === 0;

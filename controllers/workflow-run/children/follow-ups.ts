@@ -5,9 +5,10 @@ import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { EvictionThreshold } from "#api/workspaces/eviction.ts";
+import { archiveToMove } from "#api/workspaces/save.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { keptFiles } from "#workflows/children/workspace.ts";
-import { archiveToMove, isSuperseded, workspaceNameOf } from "../job/workspace.ts";
+import { isSuperseded, workspaceNameOf } from "../job/workspace.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
 
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */
@@ -112,9 +113,8 @@ const isReclaimed = (jobWorkspace: JobWorkspace): boolean =>
   (jobWorkspace.hasFinished || jobWorkspace.workspace.spec.ttlSecondsAfterUnused !== undefined);
 
 function isSaved({ workspace, job }: JobWorkspace): boolean {
-  if (job !== undefined && isSuperseded(workspace, job)) return workspace.metadata.deletionTimestamp === undefined;
-  const archive = archiveToMove(workspace);
-  return lacksTtl(workspace) && Boolean(archive) && archive === job?.savedFiles;
+  if (job?.savedFiles === undefined || workspace.metadata.deletionTimestamp !== undefined) return false;
+  return isSuperseded(workspace, job) || archiveToMove(workspace) === job.savedFiles;
 }
 
 const isResumed = (jobWorkspace: JobWorkspace): boolean =>

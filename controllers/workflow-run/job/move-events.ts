@@ -1,4 +1,5 @@
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
 import type { StatusEvent } from "#controllers/status-events.ts";
 
 /** A drain can move hundreds of jobs at once. The status lists every move. */
@@ -14,12 +15,13 @@ export function moveEvents(old: WorkflowRunStatus | undefined, { jobs = {} }: Wo
 function eventOf(
   id: string,
   old: JobStatus | undefined,
-  { cannotMove, savedFiles, moves }: JobStatus,
+  { phase, cannotMove, savedFiles, moves }: JobStatus,
 ): StatusEvent | undefined {
   if (cannotMove !== undefined && cannotMove !== old?.cannotMove)
     return { type: "Warning", reason: "SaveFailed", message: `job ${id} cannot leave its Pod: ${cannotMove}` };
   const move = savedFiles === old?.savedFiles ? undefined : moves?.at(-1);
-  if (move === undefined) return undefined;
+  // A restore for a finished job is not recorded as a move.
+  if (move === undefined || (hasEnded(phase) && phase === old?.phase)) return undefined;
   const image = move.previousImage ? `, whose image is no longer ${move.previousImage}` : "";
   const progress = savedFiles
     ? `saved its files and released its Pod (${move.reason})`

@@ -1,5 +1,5 @@
 import { isDedicated } from "#api/workspaces/pod.ts";
-import { holdsRuns } from "#api/workspaces/save.ts";
+import { archiveToMove, holdsRuns } from "#api/workspaces/save.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
 import { releaseAfterMs } from "#machines/job/move.ts";
 import type { Observers } from "#machines/lib/observe.ts";
@@ -8,7 +8,7 @@ import { ifOwned } from "../run/context.ts";
 import { bytesOf, moveBytes } from "../status/budget.ts";
 import { currentRunName } from "./backlog.ts";
 import { budgetOf, type JobContext } from "./context.ts";
-import { archiveToMove, isMoving, isSuperseded, whyFilesLost, workspaceOf } from "./workspace.ts";
+import { isMoving, isSuperseded, whyFilesLost, workspaceOf } from "./workspace.ts";
 
 /** The observers for moving a job to another Pod. */
 export const moveObservers: Observers<typeof jobMachine, JobContext> = {

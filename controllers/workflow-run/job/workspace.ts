@@ -4,7 +4,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
-import { pendingSave, savedArchive } from "#api/workspaces/save.ts";
+import { archiveToMove, pendingSave, savedArchive } from "#api/workspaces/save.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { serviceCrash } from "#machines/persistent-workspace/status.ts";
 import { hasNamesLeft } from "#machines/step/status.ts";
@@ -84,13 +84,6 @@ function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
 }
 
 const notRestored = "the job's files could not be restored";
-
-/**
- * Returns the archive from which a job continues instead of using this workspace. A failed restore would only fail
- * again.
- */
-export const archiveToMove = (workspace: PersistentWorkspace): string | undefined =>
-  workspace.status?.reason === "RestoreFailed" ? undefined : savedArchive(workspace);
 
 /** Whether a Retry has taken the archive of this workspace, which must make way for a new workspace with its name. */
 export function isSuperseded(workspace: PersistentWorkspace, { savedFiles, attempt = 1 }: JobFields): boolean {

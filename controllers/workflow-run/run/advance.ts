@@ -18,6 +18,7 @@ import { type AppliedActions, applyActions, recordActions } from "../actions/app
 import { actionTarget } from "../actions/request.ts";
 import { retryWithCaller } from "../actions/retry.ts";
 import { advanceJobs } from "../job/advance-jobs.ts";
+import { withFinishedFiles } from "../job/finished-files.ts";
 import { type ObservedState, planIn, type RunContext } from "./context.ts";
 import { dueEffects, type Effect } from "./effects.ts";
 import { withLatestCommit } from "./latest-commit.ts";
@@ -46,9 +47,11 @@ export function* advancing(observed: ObservedState, { now, hasPassed }: Reconcil
   const snapshot = recordActions(run.snapshot, actions);
 
   const transitions = [...spec.taken, ...actions.taken, ...run.taken];
-  const status = withHistory("WorkflowRun", context.run, workflowRunStatus(snapshot), transitions, now);
+  const stepped = withHistory("WorkflowRun", context.run, workflowRunStatus(snapshot), transitions, now);
+  const status = withFinishedFiles(context, stepped);
+  const changed = snapshot !== stored || status !== stepped;
   const { applied } = actions;
-  return { status, changed: snapshot !== stored, effects: dueEffects(run.effects, status), applied };
+  return { status, changed, effects: dueEffects(run.effects, status), applied };
 }
 
 /** Like {@link advancing}, but without interruption. */

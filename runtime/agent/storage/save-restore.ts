@@ -12,6 +12,7 @@ import { hash8 } from "#util/hash.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 import { isStoreFull } from "./reclaimer.ts";
+import { OverBudgetError, withinBudget } from "./save-budget.ts";
 import type { Workspaces } from "./workspaces.ts";
 
 export interface TransferContext extends AttemptDeps {
@@ -54,17 +55,22 @@ export async function saveFiles(
   // This fails if the files are missing, which must not result in an empty archive.
   await workspaces.prepare(workspace, (used) => prepareWorkspace(files, layout, { uid, used }));
   let diskBytes = 0;
-  for (const path of [layout.directory, layout.reserved]) diskBytes += (await deps.diskUsage?.(path)) ?? 0;
+  for (const path of [layout.directory, layout.reserved]) diskBytes += (await deps.directorySize?.(path))?.bytes ?? 0;
+
+  function upload(store: CacheStore, limited: AbortSignal): Promise<string> {
+    // Each upload has a new name, so that a restarted agent cannot replace an archive that it has reported.
+    const id = `${request}.${hash8(random.uuid())}`;
+    return storeWorkspace(workspaceFiles(deps, layout), store, { id, diskBytes }, limited);
+  }
+
   const until = clock.now() + saveRetryMs;
-  const mayWait = () => context.isLeaving() || clock.now() < until;
-  // Each upload has a new name, so that a restarted agent cannot replace an archive that it has reported.
-  return transfer(context, signal, mayWait, (store, limited) =>
-    storeWorkspace(
-      workspaceFiles(deps, layout),
-      store,
-      { id: `${request}.${hash8(random.uuid())}`, diskBytes },
-      limited,
-    ),
+  const hasTime = () => clock.now() < until;
+  const budgetBytes = workspace.status?.save?.budgetBytes;
+  if (budgetBytes === undefined) return transfer(context, signal, () => context.isLeaving() || hasTime(), upload);
+
+  // No work waits for the files of a failed job, so their errors must not hold up a drain.
+  return transfer(context, signal, hasTime, (store, limited) =>
+    withinBudget(store, { request, bytes: diskBytes, budgetBytes }, limited, () => upload(store, limited)),
   );
 }
 
@@ -104,7 +110,8 @@ export async function hasProcesses(deps: AgentDeps, name: string, signal: AbortS
 
 /** Unlike an artifact, a workspace also waits for a store that rejects it, for example while a key is rotated. */
 const isTransientError = (error: unknown): boolean =>
-  error instanceof StoreUnavailableError || (error instanceof NoDiskSpaceError && error.isTemporary);
+  error instanceof StoreUnavailableError ||
+  ((error instanceof NoDiskSpaceError || error instanceof OverBudgetError) && error.isTemporary);
 
 /** Repeats `work` while its error can pass and `mayWait` allows it. */
 async function transfer<T>(

@@ -155,7 +155,7 @@ const saveNeeded: Sample<"SAVE_NEEDED"> = {
   type: "SAVE_NEEDED",
   reason: "Requested",
   request: "save",
-  isOfJob: false,
+  isOfRunningJob: false,
   activeRuns: 0,
   isBackingOff: false,
   now,
@@ -189,7 +189,7 @@ function saveResults(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
 function saving(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
   const { save } = statusOf(snapshot);
   if (save === undefined)
-    return [saveNeeded, { type: "SAVE_UNSUPPORTED", reason: "Requested", isOfJob: false, message, now }];
+    return [saveNeeded, { type: "SAVE_UNSUPPORTED", reason: "Requested", isOfRunningJob: false, message, now }];
   return [
     ...saveResults(snapshot),
     { type: "SAVE_UNNEEDED", isOfRunningJob: false },

@@ -48,12 +48,13 @@ const showsDelay = (status: Status, event: { readonly type: string }) =>
 const isNewDelay: HandlesEvent = (before, event) =>
   (isRestoring(before) || isSaving(before)) && !showsDelay(before, event);
 
-const finishesOnOldPod = (event: Move["event"]) => field(event, "reason") === "Rollout" && field(event, "isOfJob");
+const finishesOnOldPod = (event: Move["event"]) =>
+  field(event, "reason") === "Rollout" && field(event, "isOfRunningJob");
 
 const startsSave: HandlesEvent = (before, event) => {
   if (!isUsable(before)) return false;
   if (field(event, "reason") === "PodDeletion") return true;
-  const isBusy = field(event, "isOfJob") === true || field(event, "activeRuns") !== 0;
+  const isBusy = field(event, "isOfRunningJob") === true || field(event, "activeRuns") !== 0;
   return !field(event, "isBackingOff") && !(field(event, "reason") === "Rollout" && isBusy);
 };
 

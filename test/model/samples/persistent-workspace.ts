@@ -88,24 +88,26 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
   SAVE_NEEDED: (
     [
       {},
-      { isOfJob: true },
+      { isOfRunningJob: true },
       { activeRuns: 1 },
       { isBackingOff: true },
-      { reason: "NodeDrain", isOfJob: true, activeRuns: 1 },
+      { reason: "NodeDrain", isOfRunningJob: true, activeRuns: 1 },
       { reason: "PodDeletion", isBackingOff: true },
     ] as const
   ).map((facts) => ({
     type: "SAVE_NEEDED",
     reason: "Rollout",
     request: "save",
-    isOfJob: false,
+    isOfRunningJob: false,
     activeRuns: 0,
     isBackingOff: false,
     now: at(50),
     ...facts,
   })),
   SAVE_UNSUPPORTED: (["NodeDrain", "Rollout"] as const).flatMap((reason) =>
-    [true, false].map((isOfJob) => ({ type: "SAVE_UNSUPPORTED", reason, isOfJob, message, now: at(50) }) as const),
+    [true, false].map(
+      (isOfRunningJob) => ({ type: "SAVE_UNSUPPORTED", reason, isOfRunningJob, message, now: at(50) }) as const,
+    ),
   ),
   SAVE_UNNEEDED: [true, false].map((isOfRunningJob) => ({ type: "SAVE_UNNEEDED", isOfRunningJob })),
   SAVED: [{ type: "SAVED", archive: archiveOf("save"), now: at(51) }],

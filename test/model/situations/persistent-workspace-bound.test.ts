@@ -203,16 +203,16 @@ test("persistent-workspace: the real observers show that a workspace is saved fo
 
     const reason = reasonToSave(need);
     const problem = isDedicated && support !== "off" ? "dedicated Pod" : supports[support];
-    const isOfJob = owner === "job";
+    const isOfRunningJob = owner === "job" && !hasTTL;
     const isBackingOff = need.save === "failed" && !isBackoffOver;
     const image = support === "replicaSetDeleted" ? "bash:5" : "bash:4";
 
     return situationOf(workspace, observed, {
       SAVE_NEEDED: reason !== undefined &&
-        problem === undefined && { reason, request: "w-uid-7", image, isOfJob, activeRuns, isBackingOff, now },
+        problem === undefined && { reason, request: "w-uid-7", image, isOfRunningJob, activeRuns, isBackingOff, now },
       SAVE_UNSUPPORTED: reason !== undefined &&
-        problem !== undefined && { reason, isOfJob, message: expect.stringContaining(problem), now },
-      SAVE_UNNEEDED: reason === undefined && save !== undefined && { isOfRunningJob: isOfJob && !hasTTL },
+        problem !== undefined && { reason, isOfRunningJob, message: expect.stringContaining(problem), now },
+      SAVE_UNNEEDED: reason === undefined && save !== undefined && { isOfRunningJob },
     });
   }));
 

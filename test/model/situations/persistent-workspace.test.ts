@@ -97,7 +97,14 @@ const reported = (report: TransferReport | RetryReport) => ({
 });
 const needsSave = (reason: WorkspaceSave["reason"], overrides: Overrides, others: Expected = {}) =>
   situation({ saving: {}, ...overrides }, ({ save }) => ({
-    SAVE_NEEDED: { reason, request, isOfJob: false, activeRuns: 0, isBackingOff: save?.failures !== undefined, now },
+    SAVE_NEEDED: {
+      reason,
+      request,
+      isOfRunningJob: false,
+      activeRuns: 0,
+      isBackingOff: save?.failures !== undefined,
+      now,
+    },
     SAVE_UNNEEDED: false,
     ...others,
   }));
@@ -338,7 +345,7 @@ testObservers("persistent-workspace", {
       {
         SAVE_UNSUPPORTED: {
           reason: "Requested",
-          isOfJob: false,
+          isOfRunningJob: false,
           message: expect.stringContaining("spec.saveWorkspaces"),
           now,
         },

@@ -356,6 +356,11 @@ spec:
                       description: Image of the workspace's Pod.
                       type: string
                       maxLength: 2048
+                    budgetBytes:
+                      description: The Runtime's `failedJobBudgetBytes`. Set if the files belong to a failed job.
+                      type: integer
+                      format: int64
+                      minimum: 1
                     error:
                       description: Why the latest attempt to save failed.
                       type: string

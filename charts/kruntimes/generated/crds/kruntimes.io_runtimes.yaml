@@ -526,6 +526,11 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
+                    failedJobBudgetBytes:
+                      description: Maximum number of bytes that the saved files of failed jobs in this namespace can use in the store. A job whose files do not fit loses them with its Pod. If 0, this Runtime saves no failed jobs. Has no effect without `saveWorkspaces`. Defaults to 2 GiB.
+                      type: integer
+                      format: int64
+                      minimum: 0
                     logBudgetBytes:
                       description: Maximum number of bytes that the compressed logs of this namespace can use in the store. The oldest logs are deleted when the limit is exceeded. If 0, this Runtime stores no logs. Defaults to 256 MiB.
                       type: integer

@@ -1,0 +1,31 @@
+/** Finds the workspaces that users can still debug or continue, and that therefore outlive their Pod. */
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { labels } from "#api/labels.ts";
+import { failedJobBudgetOf } from "#api/runtimes/spec.ts";
+import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
+import type { Informers } from "#controllers/informers.ts";
+import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
+
+/**
+ * Whether the workspace has the latest files of a failed job, even if a Retry is about to reclaim them. Nobody is
+ * likely to debug a cancelled job.
+ */
+export function isOfFailedJob(workspace: PersistentWorkspace, { workflowRuns }: Informers): boolean {
+  if (evictionThresholdOf(workspace) !== "NearlyFull") return false;
+
+  const { metadata } = workspace;
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller);
+  const run = workflowRuns.get(`${metadata.namespace}/${owner?.name}`);
+  const id = metadata.labels?.[labels.job] ?? "";
+  const job = run?.status?.jobs?.[id];
+  if (run === undefined || job === undefined) return false;
+
+  return job.phase !== "Cancelled" && metadata.name === workspaceNameOf(run, id, job);
+}
+
+/** Returns the budget within which a failed job's files are saved, or undefined if they are deleted with their Pod. */
+export function failedJobBudgetFor(workspace: PersistentWorkspace, informers: Informers): number | undefined {
+  const runtime = informers.runtimes.get(`${workspace.metadata.namespace}/${workspace.spec.runtime}`);
+  const bytes = runtime === undefined ? 0 : failedJobBudgetOf(runtime.spec);
+  return bytes > 0 && isOfFailedJob(workspace, informers) ? bytes : undefined;
+}
