@@ -17,6 +17,8 @@ export interface Contender {
   readonly pod: Footprint;
   /** Whether the pool has no Pod of this size, so that none of the work progresses. */
   readonly isStarving: boolean;
+  /** Whether it has lacked a node so briefly that a node autoscaler may still add one. */
+  readonly mayGetNode?: boolean;
 }
 
 /** What a Pod takes from a node and from a quota, and where it can run. */

@@ -213,7 +213,7 @@ export function createRuntimePool(
     const orphanProblem = await change(runtime, template, hash, observeOrphans(runtime, orphans.map(withPods)), signal);
     const poolProblem = problem ?? evictionProblem;
     const warning = budgetProblem ?? orphanProblem ?? containerProblem;
-    setContenders(key, contendersOf(runtime, groups, allIsolated.sets));
+    setContenders(key, contendersOf(runtime, groups, allIsolated.sets, time));
 
     const podsIn = (sets: readonly (ObservedState["old"][number] | undefined)[]) =>
       sets.flatMap((set) => set?.pods ?? []).map(({ pod }) => pod);

@@ -30,7 +30,8 @@ export function afterGivingWay(observed: ObservedScaling, pods: readonly ScaledP
   }
 
   const isMakingWay = current?.pods.some(({ pod }) => isDeleting(pod) && hasNode(pod));
-  const chosen = isMakingWay || placed.length <= minimum ? undefined : cheapestToDrain(placed);
+  const removable = placed.filter((poolPod) => !sharing.sparesFailedJobs || !poolPod.hasFailedJob);
+  const chosen = isMakingWay || placed.length <= minimum ? undefined : cheapestToDrain(removable);
   if (chosen === undefined) return upTo(Math.max(minimum, placed.length));
 
   return { pods: placed.filter((poolPod) => poolPod !== chosen), limit: placed.length - 1 };

@@ -42,10 +42,11 @@ export function idleTimers(observed: ObservedScaling, { now, hasPassed }: Reconc
     return since;
   }
 
-  function hasExpired({ pod, hasFailedJob }: ScaledPod): boolean {
+  function hasExpired(poolPod: ScaledPod): boolean {
+    const { pod, hasFailedJob } = poolPod;
     const { uid } = pod.metadata;
     // A node autoscaler would buy a node for a Pod that has none.
-    const mustYield = sharing !== undefined && (!hasNode(pod) || sharing.isInTheWay(pod));
+    const mustYield = sharing !== undefined && (!hasNode(pod) || sharing.isInTheWay(poolPod));
     const idleTime = firstSeen(uid);
     if (!hasFailedJob || !keepsFailedJobs) return hasPassed(idleTime + timeoutOf(mustYield));
     if (!mustYield || hasFailedJobTimer) return false;

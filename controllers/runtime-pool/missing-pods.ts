@@ -2,8 +2,10 @@
 import { maxShortages, type Runtime, type ShortageStatus } from "#api/kinds/runtime.ts";
 import { hasSizes, requestsOfSize, type Size, templateSize } from "#api/runtimes/sizes.ts";
 import { conditionOf, type PodTemplateSpec } from "#kube/builtin.ts";
+import type { ReconcileTime } from "#kube/reconcile-time.ts";
+import { parseTime } from "#util/time.ts";
 import { type Contender, footprintOf } from "./contention.ts";
-import { isInactive, type ObservedState } from "./observe.ts";
+import { isInactive, type ObservedState, type PoolPod } from "./observe.ts";
 import type { Problem } from "./problem.ts";
 import type { GroupPlan } from "./shared-pods.ts";
 import { lacksNode, lacksQuota } from "./shortage.ts";
@@ -76,12 +78,22 @@ function lackOf(current: PoolSet | undefined): "node" | "quota" | undefined {
   return lacksQuota(current.set) && hasMissingPods(current) ? "quota" : undefined;
 }
 
+/** Node autoscalers usually add a node within this time. Only a longer wait shows that the cluster is full. */
+const nodeDelayMs = 300_000;
+
+function mayGetNode(current: PoolSet | undefined, { now, hasPassed }: ReconcileTime): boolean {
+  const waiting = activePodsIn(current).filter(({ pod }) => lacksNode(pod));
+  const isOverdue = ({ pod }: PoolPod) => hasPassed((parseTime(pod.metadata.creationTimestamp) ?? now) + nodeDelayMs);
+  return waiting.length > 0 && !waiting.some(isOverdue);
+}
+
 export function contendersOf(
   { metadata }: Runtime,
   groups: readonly GroupPlan[],
   isolated: readonly PoolSet[],
+  time: ReconcileTime,
 ): Contender[] {
-  const contender = (template: PodTemplateSpec, rest: Pick<Contender, "size" | "lacks" | "isStarving">): Contender => ({
+  const contender = (template: PodTemplateSpec, rest: Omit<Contender, "namespace" | "runtime" | "pod">): Contender => ({
     namespace: metadata.namespace ?? "",
     runtime: metadata.name,
     pod: footprintOf(template.spec),
@@ -91,13 +103,22 @@ export function contendersOf(
   const shared = groups.flatMap(({ size, template, observed: { current, old }, lacksReplicas }) => {
     const lacks = lackOf(current) ?? (lacksReplicas ? "replica" : undefined);
     const isStarving = ![current, ...old].flatMap(activePodsIn).some(({ pod }) => pod.spec.nodeName !== undefined);
-    return lacks === undefined ? [] : [contender(template, { size, lacks, isStarving })];
+    return lacks === undefined
+      ? []
+      : [contender(template, { size, lacks, isStarving, mayGetNode: mayGetNode(current, time) })];
   });
   const dedicated = isolated.flatMap((current) => {
     const lacks = lackOf(current);
     return lacks === undefined
       ? []
-      : [contender(current.set.spec.template, { size: undefined, lacks, isStarving: false })];
+      : [
+          contender(current.set.spec.template, {
+            size: undefined,
+            lacks,
+            isStarving: false,
+            mayGetNode: mayGetNode(current, time),
+          }),
+        ];
   });
   return [...shared, ...dedicated];
 }

@@ -1,7 +1,7 @@
 /** What autoscaling knows about the Pods of one size. */
 import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { Autoscaling } from "#api/runtimes/spec.ts";
-import type { Pod, ReplicaSet } from "#kube/builtin.ts";
+import type { ReplicaSet } from "#kube/builtin.ts";
 import type { Request } from "./demand.ts";
 import type { ObservedState, PoolPod } from "./observe.ts";
 
@@ -44,9 +44,11 @@ export interface Sharing {
   /** The replicas to which waiting work can grow the ReplicaSet now. */
   readonly growthLimit?: number;
   /** Whether other work is waiting for the capacity that the Pod uses. */
-  isInTheWay(pod: Pod): boolean;
+  isInTheWay(poolPod: ScaledPod): boolean;
   /** Whether other work can start only if a busy Pod makes way. */
   readonly givesWay: boolean;
+  /** Whether that work may still get a new node, so that the Pods of failed jobs do not make way for it yet. */
+  readonly sparesFailedJobs?: boolean;
   /** Whether another size is waiting for a replica. */
   readonly isReplicaWanted: boolean;
 }

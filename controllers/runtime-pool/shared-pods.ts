@@ -219,9 +219,13 @@ function scalingOf(pool: ObservedSharedPods, { size, observed }: Group, policy: 
 function sharingOf({ runtime, contenders, nodeOf }: ObservedSharedPods, group: Group, allowance: number): Sharing {
   const { namespace = "", name } = runtime.metadata;
   const holder = { namespace, runtime: name, size: group.size, pod: footprintOf(group.template.spec) };
+  // The files of a failed job can be lost with their Pod, so they make way only if no new node is coming.
+  const urgent = contenders.filter(({ mayGetNode }) => !mayGetNode);
   return {
     allowance,
-    isInTheWay: (pod) => contenders.some((contender) => isInTheWayOf(contender, holder, nodeOf(pod))),
+    isInTheWay: ({ pod, hasFailedJob }) =>
+      (hasFailedJob ? urgent : contenders).some((contender) => isInTheWayOf(contender, holder, nodeOf(pod))),
+    sparesFailedJobs: !urgent.some((contender) => mustGiveWayTo(contender, holder)),
     givesWay: contenders.some((contender) => mustGiveWayTo(contender, holder)),
     isReplicaWanted: contenders.some((contender) => wantsReplicaOf(contender, holder)),
   };

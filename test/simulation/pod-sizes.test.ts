@@ -165,15 +165,40 @@ test.each(scarcities)("an idle Pod makes way for a job that lacks a %s", async (
   expect(team.cpus()).toEqual([100, 2000]);
 });
 
-test.each(scarcities)("the files of a failed job stay until a job lacks a %s", async (_, limits, maxReplicas) => {
+test.each(scarcities)("the files of a failed job stay until a job lacks a %s", async (lack, limits, maxReplicas) => {
   using team = await start(limits, { autoscaling: { ...autoscaling, maxReplicas } });
   await team.run("failed", { steps: [{ run: "sim exits 1" }], ...requesting({ cpu: 1 }) });
   await team.elapse(3_000_000);
   expect(team.cluster.objects(persistentWorkspaces)).toMatchObject([{ status: { phase: "Bound" } }]);
 
   await team.run("next", { steps: lasting(1), ...requesting({ cpu: 2 }) });
-  await team.elapse(45_000);
+  await team.elapse(lack === "node" ? 360_000 : 45_000);
   expect(team.statusOf("next")?.phase).toBe("Succeeded");
+});
+
+test.each([
+  ["an idle Pod", 1, 2.1],
+  ["one of the Pods of a pool that could give way", 2, 4.1],
+])("a node autoscaler's delay does not remove the files of a failed job from %s", async (_, count, cpu) => {
+  const limits = { cpu };
+  using team = await start(limits);
+  const matrix = { strategy: { ...times(count).strategy, "fail-fast": false } };
+  await team.run("failed", { steps: [{ run: "sim lasts 9000\nsim exits 1" }], ...matrix, ...requesting({ cpu: 2 }) });
+  await team.elapse(60_000);
+
+  await team.run("next", { steps: lasting(1), ...requesting({ cpu: 1 }) });
+  await team.elapse(240_000);
+  expect(team.statusOf("next")?.waiting?.reason).toBe("Unschedulable");
+
+  // The simulated scheduler tries again when any Pod changes.
+  limits.cpu += 4;
+  await team.run("later", { steps: lasting(1), ...requesting({ cpu: 3 }) });
+  await team.elapse(600_000);
+  expect(team.statusOf("next")?.phase).toBe("Succeeded");
+  const failed = team.cluster
+    .objects(persistentWorkspaces)
+    .filter(({ metadata }) => metadata.name.startsWith("failed"));
+  expect(failed.map(({ status }) => status?.phase)).toEqual(Array(count).fill("Bound"));
 });
 
 test.each(["Stop", "Terminate"])("a job that was cancelled by a %s holds no Pod", async (action) => {
