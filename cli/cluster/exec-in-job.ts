@@ -5,7 +5,9 @@ import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { pendingSave } from "#api/workspaces/save.ts";
 import { createRun } from "#sdk/runs/runs.ts";
+import { waitForSave } from "#sdk/runs/workspaces.ts";
 import { printable } from "#sdk/text.ts";
 import { formatDuration } from "#util/duration.ts";
 import { listOf } from "#workflows/compile/field-error.ts";
@@ -34,7 +36,13 @@ export async function execInJob(
   const interaction = interactionOf(args, flags, env);
   const owner = await client.of(workflowRuns).get({ name: await resolveRunName(runName, cluster), namespace });
   const [id, job] = selectJob(owner, flags.job?.split("/")[0]);
-  const workspace = await findWorkspace(owner, id, job, cluster);
+  let workspace = await findWorkspace(owner, id, job, cluster);
+  if (pendingSave(workspace.status) !== undefined) {
+    // If the save fails, a Run would wait forever for the lost files.
+    env.err.write("krt: waiting until the job's files are saved, because its Pod is being removed\n");
+    await waitForSave(workspace, cluster);
+    workspace = await findWorkspace(owner, id, job, cluster);
+  }
 
   const settings = await readStepSettings({ owner, job, workspace, directory: flags.directory }, cluster);
   const { step, spec, shared, workingDir, script, warnings, pathToTop } = settings;

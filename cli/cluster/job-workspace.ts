@@ -5,7 +5,6 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { archiveToMove, pendingSave } from "#api/workspaces/save.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
-import { waitForSave } from "#sdk/runs/workspaces.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
 import { childWorkspaceName, workspaceFacts } from "#workflows/children/workspace.ts";
 import { CliError } from "../errors.ts";
@@ -17,9 +16,8 @@ export async function findWorkspace(
   owner: WorkflowRun,
   id: string,
   { phase, steps, workflowRunName, attempt = 1, collision = 0, opened, origin }: JobStatus,
-  cluster: ClusterContext,
+  { client, namespace }: ClusterContext,
 ): Promise<PersistentWorkspace> {
-  const { client, namespace } = cluster;
   const unavailable = (reason: string | undefined, advice: string) =>
     new CliError(`cannot run a command in job "${id}", because ${reason}`, { advice, exitCode: exitCodes.rejected });
   if (workflowRunName !== undefined)
@@ -30,8 +28,7 @@ export async function findWorkspace(
 
   const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
   const found = await ignoreNotFound(client.of(persistentWorkspaces).get({ name, namespace }));
-  let workspace = found && isChildOf(found, owner) ? found : undefined;
-  if (workspace && pendingSave(workspace.status) !== undefined) workspace = await waitForSave(workspace, cluster);
+  const workspace = found && isChildOf(found, owner) ? found : undefined;
   if (workspace && phase !== "Succeeded" && isRestorable(workspace)) return workspace;
 
   const reason = whyNotReusable(workspaceFacts(workspace));
@@ -43,6 +40,7 @@ export async function findWorkspace(
   return workspace;
 }
 
-/** Whether the controller restores the workspace on another Pod when a Run refers to it. */
+/** Whether the files are saved or being saved, so that a Run makes the controller restore them on another Pod. */
 const isRestorable = (workspace: PersistentWorkspace): boolean =>
-  workspace.metadata.deletionTimestamp === undefined && archiveToMove(workspace) !== undefined;
+  workspace.metadata.deletionTimestamp === undefined &&
+  (archiveToMove(workspace) ?? pendingSave(workspace.status)) !== undefined;

@@ -8,6 +8,8 @@ export interface WorkspaceFacts {
   readonly phase: NonNullable<PersistentWorkspace["status"]>["phase"] | undefined;
   /** No step has started in the workspace, so the next Run gives it a Pod. */
   readonly awaitsFirstRun?: boolean;
+  /** Why the last save has failed. */
+  readonly saveError?: string;
 }
 
 /** Where a job uses `run.attempt` or `job.attempt`. */
@@ -115,7 +117,8 @@ const openSession: Rule = ({ steps }) =>
 export function whyNotReusable(workspace: WorkspaceFacts | undefined): string | undefined {
   if (workspace === undefined || workspace.phase === "Released") return "its workspace no longer exists";
   if (workspace.mode === "DedicatedPod") return "its workspace is deleted with its dedicated Pod";
-  if (workspace.phase === "Lost") return "its Pod was lost or replaced, along with its files";
+  const cause = workspace.saveError ? `, which could not be saved: ${workspace.saveError}` : "";
+  if (workspace.phase === "Lost") return `its Pod was lost or replaced, along with its files${cause}`;
   return workspace.phase === "Bound" || workspace.awaitsFirstRun ? undefined : "its workspace is not bound to a Pod";
 }
 

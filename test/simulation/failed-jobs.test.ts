@@ -1,7 +1,7 @@
 /** The files of a failed job outlive its Pod, in virtual time. */
 import { expect, test } from "vitest";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { namespace } from "./cluster.ts";
 import { createSavingSimulation, minute, read, write } from "./saving-cluster.ts";
 import { storeIn } from "./workloads/pools.ts";
@@ -110,6 +110,11 @@ test("a failed matrix saves only as many instances as the budget allows", async 
   const saves = simulation.cluster.objects(persistentWorkspaces).map(({ status }) => status?.save);
   expect(saves.filter((save) => save?.archive)).toHaveLength(2);
   expect(saves.filter((save) => save?.error?.includes("failedJobBudgetBytes"))).toHaveLength(4);
+
+  const { metadata } = await simulation.act("Retry", { retry: { fromFailedStep: true } });
+  const result = () => simulation.cluster.object(workflowActions, metadata.name)?.status;
+  await simulation.until(() => result()?.phase === "Failed");
+  expect(result()?.message).toContain("failedJobBudgetBytes");
 });
 
 test("a store that is unavailable does not keep a failed job's Pod until its drain timeout", async () => {

@@ -80,5 +80,10 @@ export const keptFiles = ({
 export function workspaceFacts(workspace: PersistentWorkspace | undefined): WorkspaceFacts | undefined {
   if (workspace === undefined || workspace.metadata.deletionTimestamp !== undefined) return undefined;
   const { spec, status } = workspace;
-  return { mode: spec.mode, phase: status?.phase, ...(awaitsFirstRun(workspace) && { awaitsFirstRun: true }) };
+  return {
+    mode: spec.mode,
+    phase: status?.phase,
+    ...(awaitsFirstRun(workspace) && { awaitsFirstRun: true }),
+    ...(status?.save?.error && { saveError: status.save.error }),
+  };
 }

@@ -154,6 +154,7 @@ const saveNeeds = fc.record({
   stores: fc.tuple(oneOf(...stores), oneOf(...stores)).filter(([current, other]) => current !== other),
   owner: owners,
   hasTTL: rarely,
+  hasFailed: fc.boolean(),
   isRequested: rarely,
   isDeleted: oneOf(false, false, false, false, false, true),
   isDedicated: oneOf(false, false, false, false, false, true),
@@ -166,10 +167,13 @@ const saveNeeds = fc.record({
   activeRuns: oneOf(0, 0, 2),
 });
 
+const budgetOf = ({ owner, hasTTL, hasFailed, support }: ValueOf<typeof saveNeeds>) =>
+  owner === "job" && hasTTL && hasFailed && support !== "off" ? 1000 : undefined;
+
 function reasonToSave(need: ValueOf<typeof saveNeeds>): WorkspaceSave["reason"] | undefined {
   const { pod, isRequested } = need;
   const hasFiles = !need.isDeleted && need.restore !== "pending" && withAgent.includes(pod);
-  const isAutomatic = need.support !== "off" && !(need.owner === "job" && need.hasTTL);
+  const isAutomatic = need.support !== "off" && !(need.owner === "job" && need.hasTTL && !need.hasFailed);
   if (!hasFiles || !(isRequested || isAutomatic)) return undefined;
   if (pod === "terminating") return "PodDeletion";
   if (pod === "cordoned" && !need.lacksDestination) return "NodeDrain";
@@ -197,6 +201,7 @@ test("persistent-workspace: the real observers show that a workspace is saved fo
     const observed = {
       podNamed: finder(pods[pod]),
       saving: savingOf(need),
+      failedJobBudget: budgetOf(need),
       lacksDestination: pod === "cordoned" ? need.lacksDestination : undefined,
       activeRuns,
     };
@@ -206,10 +211,19 @@ test("persistent-workspace: the real observers show that a workspace is saved fo
     const isOfRunningJob = owner === "job" && !hasTTL;
     const isBackingOff = need.save === "failed" && !isBackoffOver;
     const image = support === "replicaSetDeleted" ? "bash:5" : "bash:4";
+    const details = { image, ...(budgetOf(need) && { budgetBytes: budgetOf(need) }) };
 
     return situationOf(workspace, observed, {
       SAVE_NEEDED: reason !== undefined &&
-        problem === undefined && { reason, request: "w-uid-7", image, isOfRunningJob, activeRuns, isBackingOff, now },
+        problem === undefined && {
+          reason,
+          request: "w-uid-7",
+          ...details,
+          isOfRunningJob,
+          activeRuns,
+          isBackingOff,
+          now,
+        },
       SAVE_UNSUPPORTED: reason !== undefined &&
         problem !== undefined && { reason, isOfRunningJob, message: expect.stringContaining(problem), now },
       SAVE_UNNEEDED: reason === undefined && save !== undefined && { isOfRunningJob },
