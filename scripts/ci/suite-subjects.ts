@@ -87,6 +87,12 @@ export const suites: Readonly<Record<string, Suite>> = {
   ),
   ...clusterSuite("nodes", ...draining),
   ...clusterSuite("durable-jobs", ...draining, ...savedWorkspaces),
+  ...clusterSuite(
+    "failed-jobs",
+    ...savedWorkspaces,
+    "controllers/workflow-run/job/finished-files.ts",
+    "cli/cluster/{exec-*,job-workspace}.ts",
+  ),
   ...clusterSuite("large-workspaces", ...draining, ...savedWorkspaces),
   ...clusterSuite(
     "large-artifacts",

@@ -18,6 +18,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   disruption: ["kube/reflector.ts", "webhook/review.ts", "test/workflows/interpreter/script.ts"],
   nodes: ["runtime/agent/drain.ts", "controllers/runtime-pool/identity.ts", "controllers/run-recovery/observe.ts"],
   "durable-jobs": ["runtime/agent/drain.ts", "runtime/agent/storage/save-restore.ts"],
+  "failed-jobs": ["runtime/agent/storage/save-budget.ts", "cli/cluster/exec-in-job.ts"],
   "large-workspaces": ["runtime/agent/storage/save-schedule.ts", "controllers/runtime-pool/cordon.ts"],
   "large-artifacts": ["lib/stores/s3/store.ts", "runtime/agent/artifacts/transfer.ts"],
   placement: ["controllers/scheduler/engine.ts", "runtime/agent/storage/reclaimer.ts"],
