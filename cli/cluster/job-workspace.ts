@@ -2,6 +2,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { archiveToMove, pendingSave } from "#api/workspaces/save.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
@@ -27,11 +28,19 @@ export async function findWorkspace(
 
   const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
   const found = await ignoreNotFound(client.of(persistentWorkspaces).get({ name, namespace }));
-  const reason = whyNotReusable(found && isChildOf(found, owner) ? workspaceFacts(found) : undefined);
-  if (found === undefined || reason !== undefined)
+  const workspace = found && isChildOf(found, owner) ? found : undefined;
+  if (workspace && phase !== "Succeeded" && isRestorable(workspace)) return workspace;
+
+  const reason = whyNotReusable(workspaceFacts(workspace));
+  if (workspace === undefined || reason !== undefined)
     throw unavailable(
       reason,
-      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space, or the capacity of their Pod. To keep files longer, store them as artifacts.",
+      "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod before they were saved. They are deleted earlier if other work needs the disk space. To keep files longer, store them as artifacts.",
     );
-  return found;
+  return workspace;
 }
+
+/** Whether the files are saved or being saved, so that a Run makes the controller restore them on another Pod. */
+const isRestorable = (workspace: PersistentWorkspace): boolean =>
+  workspace.metadata.deletionTimestamp === undefined &&
+  (archiveToMove(workspace) ?? pendingSave(workspace.status)) !== undefined;
