@@ -123,6 +123,15 @@ const waits: Record<string, Waits> = {
       "the required run affinity is not satisfied on any Pod of Runtime bash (2 Pods: 2 without a Run that matches the required affinity)",
     topics: ["runtime", "affinity"],
   },
+  "no Pod with the cohort, and the request can never fit": {
+    cluster: new FakeClusterState("p"),
+    run: { spec: { ...requires({ team: "x" }), resources: { requests: { gpu: 1 } } } },
+    reason: "InsufficientCapacity",
+    message:
+      "the resource request (gpu 1, runs 1) can never fit on any Pod of Runtime bash, whose capacity is runs 2 (1 Pod: 1 without a Run that matches the required affinity)",
+    topics: ["runtime", "affinity"],
+    neverFits: true,
+  },
   "no Pod and no member of the cohort": {
     cluster: new FakeClusterState(),
     run: { spec: requires({ team: "x" }) },

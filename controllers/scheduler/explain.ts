@@ -118,8 +118,8 @@ function reasonBySize(run: Workload, snapshot: Snapshot, found: WaitingReason): 
   const { runtime, pool } = snapshot;
   const isFirst = run.bookingRole === "first";
   if (exceeds(run.requests, largestFor(run, snapshot))) {
-    // No Pod starts for a Run that is too large, so the missing Pod is not the cause.
-    return found === "NoReadyPods" && (runtime?.packs || isFirst) ? "InsufficientCapacity" : found;
+    // Neither a matching Run nor a new Pod would help. Only a fixed pool reports its missing Pods first.
+    return found === "NoReadyPods" && !runtime?.packs && !isFirst ? found : "InsufficientCapacity";
   }
   if (!isFirst || found !== "InsufficientCapacity") return found;
   // If only the Runtime's next Pods are large enough, no other work is in the way.
