@@ -19,6 +19,7 @@ export class Nodes {
   readonly #cluster: SimulatedCluster;
   readonly #client: Client;
   readonly #cordoned = new Set<string>();
+  readonly #everCordoned = new Set<string>();
   #bindings = 0;
 
   constructor(cluster: SimulatedCluster) {
@@ -51,10 +52,19 @@ export class Nodes {
     return this.#cordoned.has(name) ? this.#nextNode() : name;
   }
 
+  isCordoned({ spec }: Pod): boolean {
+    return this.#cordoned.has(spec.nodeName ?? "");
+  }
+
+  wasCordoned({ spec }: Pod): boolean {
+    return this.#everCordoned.has(spec.nodeName ?? "");
+  }
+
   /** Returns false if the node is already cordoned. Only cordoned nodes need an object. */
   async cordon(name: string): Promise<boolean> {
     if (this.#cordoned.has(name)) return false;
     this.#cordoned.add(name);
+    this.#everCordoned.add(name);
     this.#cluster.trace.add(`${name} is cordoned`);
     await this.#client.of(nodes).create({ metadata: { name }, spec: { unschedulable: true } });
     return true;

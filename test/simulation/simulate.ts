@@ -131,10 +131,11 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const schedules = new ScheduleRules(cluster, cluster.report, options.saving ? retentionSeconds : undefined);
   const alerts = new AlertRule(cluster);
   const idleness = idlenessRule(cluster, () => components.stopControllers());
+  const nodes = options.saving ? new Nodes(cluster) : undefined;
   const rules = [
     phaseRules(cluster, cluster.report),
     historyRules(cluster, cluster.report),
-    autoscalingRules(cluster, cluster.report),
+    autoscalingRules(cluster, cluster.report, nodes),
     // The rules for attempts and capacity assume that a Run is one program that ends.
     ...(hasPlainRuns
       ? [attemptRules(cluster, cluster.report, () => node.pods.values()), capacityRules(cluster, cluster.report)]
@@ -170,7 +171,6 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const workload = createWorkload(cluster, options, maxOperations);
   const operations = new Operations(cluster, hasPlainRuns ? maxOperations : 0);
 
-  const nodes = options.saving ? new Nodes(cluster) : undefined;
   if (nodes) components.enableMaintenance(nodes);
   components.startAll();
   disturbances.start();

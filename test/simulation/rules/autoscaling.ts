@@ -1,22 +1,39 @@
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import { amountsOf } from "#api/kubernetes/quantity.ts";
-import { annotations } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { isTerminal, requestsOf } from "#api/runs/spec.ts";
 import { capacityOf } from "#api/runtimes/spec.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { resourceOf, type SimulatedCluster } from "../cluster.ts";
+import type { Nodes } from "../nodes.ts";
 import type { Report, Rule } from "./rule.ts";
 
-/** Returns the names of the unfinished Runs and the Bound workspaces on a Pod. */
-export function workOn(cluster: SimulatedCluster, { metadata: { uid } }: Pod): string[] {
-  return [
-    ...cluster.objects(runs).filter(({ status }) => status?.assignedPodUID === uid && !isTerminal(status.phase)),
-    ...cluster
-      .objects(persistentWorkspaces)
-      .filter(({ status }) => status?.boundPodUID === uid && status.phase === "Bound"),
-  ].map(({ metadata }) => metadata.name);
-}
+const runsOn = (cluster: SimulatedCluster, { metadata: { uid } }: Pod): Run[] =>
+  cluster.objects(runs).filter(({ status }) => status?.assignedPodUID === uid && !isTerminal(status.phase));
+
+/** Returns the Bound workspaces whose only copy is on a Pod. */
+const unsavedWorkspacesOn = (cluster: SimulatedCluster, { metadata: { uid } }: Pod): PersistentWorkspace[] =>
+  cluster
+    .objects(persistentWorkspaces)
+    .filter(({ status }) => status?.boundPodUID === uid && status.phase === "Bound" && !status.save?.archive);
+
+/** A job's workspace gets its TTL when the job no longer needs it, and loses the TTL if a Retry continues in it. */
+const isOfFinishedJob = ({ metadata, spec }: PersistentWorkspace): boolean =>
+  metadata.labels?.[labels.job] !== undefined && spec.ttlSecondsAfterUnused !== undefined;
+
+/** Returns the Runs and the workspaces that keep a Pod. A finished job keeps no Pod. */
+export const workOn = (cluster: SimulatedCluster, pod: Pod): KubeObject[] => [
+  ...runsOn(cluster, pod),
+  ...unsavedWorkspacesOn(cluster, pod).filter((workspace) => !isOfFinishedJob(workspace)),
+];
+
+const isMarkedAsCordoned = ({ metadata }: Pod): boolean => metadata.annotations?.[annotations.cordoned] !== undefined;
+
+const isIn = ({ metadata }: ReplicaSet, pod: Pod): boolean => pod.metadata.ownerReferences?.[0]?.uid === metadata.uid;
 
 const imageOf = ({ spec }: ReplicaSet) => spec.template.spec.containers[0]?.image;
 
@@ -42,42 +59,67 @@ export function reservationRule(cluster: SimulatedCluster, report: Report): Rule
 }
 
 /** Checks each change to the size of the current ReplicaSet of a Runtime that has autoscaling. */
-export function autoscalingRules(cluster: SimulatedCluster, report: Report): Rule {
-  function check(set: ReplicaSet, before: number): void {
-    const { replicas = 1, template } = set.spec;
-    const owner = set.metadata.ownerReferences?.[0];
-    const runtime = cluster.objects(runtimes).find(({ metadata }) => metadata.uid === owner?.uid);
-    if (runtime?.spec.autoscaling === undefined) return;
+export function autoscalingRules(cluster: SimulatedCluster, report: Report, nodes?: Nodes): Rule {
+  /** The last version of every Pod, by UID. */
+  const knownPods = new Map<string, Pod>();
+
+  /** Counts the Pods that get a replacement beyond the maximum. A delayed controller can act on an earlier cordon. */
+  function cordonedPodsOf(set: ReplicaSet): number {
+    const cordoned = cluster.faults.hasDisturbedControlPlane
+      ? [...knownPods.values()].filter((pod) => nodes?.wasCordoned(pod))
+      : cluster.objects(pods).filter((pod) => nodes?.isCordoned(pod));
+    const marked = cluster.objects(pods).filter(isMarkedAsCordoned);
+    return new Set([...cordoned, ...marked].filter((pod) => isIn(set, pod)).map(({ metadata }) => metadata.uid)).size;
+  }
+
+  /** A pool can stay above its maximum after a cordon, until the work on the extra Pods has ended. */
+  function checkGrowth(set: ReplicaSet, { metadata, spec }: Runtime): void {
+    const { maxResources, maxReplicas = 0, minReplicas = spec.replicas ?? 1 } = spec.autoscaling ?? {};
     const subject = `ReplicaSet ${set.metadata.name}`;
-    if (replicas > runtime.spec.autoscaling.maxReplicas) {
-      report("a pool never grows beyond its maximum", subject, `${replicas} replicas`);
-    }
+    const replicasOf = (each: ReplicaSet) => (each.spec.replicas ?? 1) - cordonedPodsOf(each);
+    if (replicasOf(set) > maxReplicas)
+      report("a pool never grows beyond its maximum", subject, `${replicasOf(set)} replicas that are not cordoned`);
+
     const total = cluster
       .objects(replicaSets)
-      .filter((other) => other.metadata.ownerReferences?.[0]?.uid === owner?.uid && imageOf(other) === imageOf(set))
-      .reduce((sum, { spec }) => sum + (spec.replicas ?? 1), 0);
-    const { maxResources, maxReplicas, minReplicas = runtime.spec.replicas ?? 1 } = runtime.spec.autoscaling;
-    if (maxResources && replicas > before && total > Math.max(maxReplicas, minReplicas + 1))
+      .filter((other) => other.metadata.ownerReferences?.[0]?.uid === metadata.uid && imageOf(other) === imageOf(set))
+      .reduce((sum, other) => sum + replicasOf(other), 0);
+    if (maxResources && total > Math.max(maxReplicas, minReplicas + 1))
       report("a pool never grows beyond its maximum", subject, `${total} replicas of all sizes`);
+  }
+
+  function checkShrinking(set: ReplicaSet, { spec }: Runtime): void {
     // A rollout removes the Pods of an earlier template after the drain timeout, even if they have work.
-    const isCurrent =
-      template.spec.containers[0]?.image === runtime.spec.template.spec.containers[0]?.image &&
-      JSON.parse(template.metadata?.annotations?.[annotations.capacity] ?? "{}").runs ===
-        capacityOf(runtime.spec)?.runs;
-    if (!isCurrent || replicas >= before) return;
-    const livePods = cluster
+    const capacity = JSON.parse(set.spec.template.metadata?.annotations?.[annotations.capacity] ?? "{}");
+    if (imageOf(set) !== spec.template.spec.containers[0]?.image || capacity.runs !== capacityOf(spec)?.runs) return;
+
+    const leaving = cluster
       .objects(pods)
-      .filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === set.metadata.uid && !metadata.deletionTimestamp);
-    for (const pod of livePods.filter(({ metadata }) => metadata.annotations?.[annotations.deletionCost])) {
-      const work = workOn(cluster, pod);
-      if (work.length > 0) report("autoscaling removes only idle Pods", `Pod ${pod.metadata.name}`, work.join());
+      .filter((pod) => isIn(set, pod) && !pod.metadata.deletionTimestamp)
+      .filter(({ metadata }) => metadata.annotations?.[annotations.deletionCost]);
+    for (const pod of leaving) {
+      // Except on a cordoned node, the workspaces of finished jobs are released before their Pod is removed.
+      const work = isMarkedAsCordoned(pod)
+        ? workOn(cluster, pod)
+        : [...runsOn(cluster, pod), ...unsavedWorkspacesOn(cluster, pod)];
+      const names = work.map(({ metadata }) => metadata.name).join();
+      if (work.length > 0) report("autoscaling removes only idle Pods", `Pod ${pod.metadata.name}`, names);
     }
   }
 
   return {
     change({ resource, object, previous }) {
+      if (nodes && resource === resourceOf(pods)) knownPods.set(object.metadata.uid, object as unknown as Pod);
       if (resource !== resourceOf(replicaSets)) return;
-      check(object as unknown as ReplicaSet, (previous as unknown as ReplicaSet | undefined)?.spec.replicas ?? 0);
+
+      const set = object as unknown as ReplicaSet;
+      const owner = set.metadata.ownerReferences?.[0];
+      const runtime = cluster.objects(runtimes).find(({ metadata }) => metadata.uid === owner?.uid);
+      if (runtime?.spec.autoscaling === undefined) return;
+
+      const growth = (set.spec.replicas ?? 1) - ((previous as unknown as ReplicaSet | undefined)?.spec.replicas ?? 0);
+      if (growth > 0) checkGrowth(set, runtime);
+      if (growth < 0) checkShrinking(set, runtime);
     },
   };
 }
