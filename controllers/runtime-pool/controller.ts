@@ -24,7 +24,7 @@ import { jsonEqual } from "#util/json.ts";
 import { claimsOf } from "./claims.ts";
 import { observeConfinement, withConfinement } from "./confinement.ts";
 import type { Contender } from "./contention.ts";
-import { isStranded, observeCordons, type PlacedSet, placementOf } from "./cordon.ts";
+import { observeCordons, type PlacedSet, placementOf } from "./cordon.ts";
 import { markDiskPressure } from "./disk-pressure.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
@@ -94,6 +94,7 @@ export function createRuntimePool(
   const wake = (key: string) => controller.enqueue(key);
   const identities = settings.cluster && createIdentityKeeper(deps, settings.cluster, wake);
   const nodes = (settings.hasNodes ?? settings.cluster) ? watchNodes(deps, informers, wake) : undefined;
+  const nodeOf = (pod: Pod) => nodes?.get(pod.spec.nodeName ?? "");
   const leaseOf = (pod: Pod) => informers.leases.get(keyOf(pod));
   informers.leases.onChange((old, next) => wakeByLabel(next ?? old));
   informers.runtimes.onChange((old, next) => {
@@ -272,12 +273,9 @@ export function createRuntimePool(
 
   function withPods(set: ReplicaSet): PlacedSet {
     const placed = (pod: Pod) => {
-      const node = nodes?.get(pod.spec.nodeName ?? "");
+      const node = nodeOf(pod);
       // Spreading the object would evaluate its getters.
-      return Object.assign(usage.poolPod(pod), {
-        placement: placementOf(pod, set, node),
-        isStranded: isStranded(pod, set, node),
-      });
+      return Object.assign(usage.poolPod(pod), { placement: placementOf(pod, set, node) });
     };
     return { set, pods: informers.pods.byIndex("owner", set.metadata.uid).map(placed) };
   }
@@ -297,7 +295,7 @@ export function createRuntimePool(
       finished: finishedRuns.of(key),
       contenders: [...contenders.values()].flat(),
       keepsFailedJobs: settings.keepsPodsForFailedJobs === true,
-      nodeOf: (pod: Pod) => nodes?.get(pod.spec.nodeName ?? ""),
+      nodeOf,
       idleSince: unneededSince.get(key) ?? new Map(),
     };
     const groups = planSharedPods(observed, time);

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { annotations, labels } from "#api/labels.ts";
 import { retiringDeletionCost, settleMs } from "#api/runtimes/retirement.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
+import { reconcileTime } from "#kube/reconcile-time.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";
 import {
@@ -83,19 +84,32 @@ test.each<[string, Node["spec"], Partial<Pod["spec"]>, Placement]>([
 
 const unreachable = "node.kubernetes.io/unreachable";
 
+const failed = (key: string, effect: string, msAgo = 0): Node["spec"] => ({
+  taints: [{ key, effect, timeAdded: timestamp(now - msAgo) }],
+});
+
 test.each<[string, Node["spec"], Partial<Pod["spec"]>, boolean]>([
   ["a reachable node", cordoned, {}, false],
-  ["an unreachable node", tainted(unreachable), { tolerations: [{ key: unreachable, effect: "NoExecute" }] }, true],
+  [
+    "an unreachable node whose Pods Kubernetes evicts",
+    failed(unreachable, "NoExecute"),
+    { tolerations: [{ key: unreachable, effect: "NoExecute" }] },
+    true,
+  ],
+  ["a node that reports that it is not ready", failed("node.kubernetes.io/not-ready", "NoExecute"), {}, true],
+  ["a node that has looked unreachable for less than a minute", failed(unreachable, "NoSchedule", 59_000), {}, false],
+  ["a node that has looked unreachable for a minute", failed(unreachable, "NoSchedule", 60_000), {}, true],
   [
     "an unreachable node that would get its replacement",
-    tainted(unreachable),
+    failed(unreachable, "NoExecute"),
     { tolerations: [{ key: unreachable }] },
     false,
   ],
 ])("whether a Pod is stranded on %s", (_, spec, template, want) => {
   const set = replicaSet(1, template);
   const metadata = { name: "n", uid: "n" };
-  expect(isStranded({ metadata, spec: set.spec.template.spec }, set, { metadata, spec: { ...spec } })).toBe(want);
+  const node = { metadata, spec: { ...spec } };
+  expect(isStranded({ metadata, spec: set.spec.template.spec }, set, node, reconcileTime(now))).toBe(want);
 });
 
 test("a cordon marks a Pod as draining, and an uncordon removes only that mark", () => {
@@ -117,7 +131,7 @@ test("a cordon marks a Pod as draining, and an uncordon removes only that mark",
 
 describe("the size of a pool with cordoned Pods", () => {
   function plan(wanted: number, specReplicas: number, pods: PlacedPod[]) {
-    const split = splitCordoned({ set: replicaSet(specReplicas), pods });
+    const split = splitCordoned({ set: replicaSet(specReplicas), pods }, ({ metadata }) => metadata.name === "lost");
     const observed = { replicas: wanted, drainTimeoutMs, current: split.open, old: [] };
     return timed(now, (time) => withCordoned(observe(observed, time), split, time));
   }
@@ -140,7 +154,7 @@ describe("the size of a pool with cordoned Pods", () => {
   });
 
   test("a stranded Pod is replaced immediately and once, and is left for Kubernetes to evict", () => {
-    const stranded = { ...pod("lost", { ready: false }), isStranded: true };
+    const stranded = pod("lost", { ready: false });
     expect(plan(1, 1, [stranded]).changes).toMatchObject([{ kind: "grow", set: replicaSet(1), replicas: 2 }]);
     expect(plan(1, 2, [stranded, pod("a")])).toEqual({ changes: [] });
     expect(plan(1, 3, [stranded, empty, pod("a")]).changes).toMatchObject([{ kind: "shrink", pods: [empty.pod] }]);

@@ -1,11 +1,11 @@
-/** Moves a pool's work away from nodes that are about to be drained, and replaces the Pods of unreachable nodes. */
+/** Moves a pool's work away from nodes that are about to be drained, and replaces the Pods of failed nodes. */
 
 import { annotations } from "#api/labels.ts";
 import { settleMs } from "#api/runtimes/retirement.ts";
 import { cordonTimeOf, isReady } from "#controllers/pods.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
-import { timestamp } from "#util/time.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import {
   activePodsOf,
   drainingSince,
@@ -50,19 +50,31 @@ function couldReturn(pod: Pod, set: ReplicaSet, taints: readonly string[]): bool
   return Boolean(set.spec.template.spec.nodeName) || taints.every(tolerates);
 }
 
-const unreachable = "node.kubernetes.io/unreachable";
+/** The kubelet has stopped reporting, or reports that it cannot run Pods. */
+const failureTaints = ["node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready"];
 
-export const isUnreachable = (node: Node | undefined): boolean =>
-  node?.spec?.taints?.some(({ key }) => key === unreachable) ?? false;
+export const failureTaintsOf = (node: Node | undefined) =>
+  (node?.spec?.taints ?? []).filter(({ key }) => failureTaints.includes(key));
 
-/** Whether the Pod's node is unreachable, and a replacement would start on another node. */
-export const isStranded = (pod: Pod, set: ReplicaSet, node: Node | undefined): boolean =>
-  isUnreachable(node) && !couldReturn(pod, set, [unreachable]);
+/** After an outage of the API server, healthy nodes report again within this time. */
+const falseAlarmMs = 60_000;
+
+/**
+ * Whether the Pod's node has failed, and a replacement would start on another node.
+ *
+ * Kubernetes taints a silent node with `NoSchedule` at once, and with `NoExecute` seconds later. It withholds `NoExecute`
+ * if most nodes are silent, because the control plane is then the likely cause (`handleDisruption` in
+ * pkg/controller/nodelifecycle). If the nodes stay silent, they have really failed.
+ */
+export const isStranded = (pod: Pod, set: ReplicaSet, node: Node | undefined, time: ReconcileTime): boolean =>
+  failureTaintsOf(node).some(
+    ({ key, effect, timeAdded }) =>
+      !couldReturn(pod, set, [key]) &&
+      (effect === "NoExecute" || time.hasPassed((parseTime(timeAdded) ?? 0) + falseAlarmMs)),
+  );
 
 export interface PlacedPod extends ScaledPod {
   readonly placement: Placement;
-  /** See {@link isStranded}. Such a Pod keeps its work until Kubernetes evicts it, because its node may return. */
-  readonly isStranded?: boolean;
 }
 
 export interface PlacedSet {
@@ -96,7 +108,7 @@ export function observeCordons(pods: readonly PlacedPod[], now: number): Plan {
 }
 
 /**
- * The current ReplicaSet, divided into the Pods that count as replicas and the Pods on cordoned or unreachable nodes.
+ * The current ReplicaSet, divided into the Pods that count as replicas and the Pods on cordoned or failed nodes.
  */
 export interface Split {
   readonly actual: PlacedSet;
@@ -105,9 +117,13 @@ export interface Split {
   readonly cordoned: readonly PlacedPod[];
 }
 
-export function splitCordoned(actual: PlacedSet): Split {
+/**
+ * @param hasFailedNode see {@link isStranded}. Such a Pod keeps its work until Kubernetes evicts it, because its node may
+ * return.
+ */
+export function splitCordoned(actual: PlacedSet, hasFailedNode: (pod: Pod) => boolean): Split {
   const { set, pods } = actual;
-  const isExcluded = (poolPod: PlacedPod) => isCordoned(poolPod) || poolPod.isStranded === true;
+  const isExcluded = (poolPod: PlacedPod) => isCordoned(poolPod) || hasFailedNode(poolPod.pod);
   const cordoned = activePodsOf(set, pods).filter(isExcluded);
   const minusCordoned = (count: number) => Math.max(0, count - cordoned.length);
   const smaller = {

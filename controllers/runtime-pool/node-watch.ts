@@ -3,7 +3,7 @@ import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { type Node, nodes } from "#kube/builtin.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import { jsonEqual } from "#util/json.ts";
-import { drainTaintsOf, isUnreachable } from "./cordon.ts";
+import { drainTaintsOf, failureTaintsOf } from "./cordon.ts";
 
 /**
  * @param wake called with the key of each Runtime that has a Pod on a node that is cordoned, uncordoned, lost or found
@@ -12,7 +12,8 @@ import { drainTaintsOf, isUnreachable } from "./cordon.ts";
 export function watchNodes(deps: ControllerDeps, { pods }: Informers, wake: (runtime: string) => void): Informer<Node> {
   const informer = createInformer(deps.client, nodes, { ...deps, transform: trimNode });
   informer.onChange((old, next) => {
-    if (jsonEqual(drainTaintsOf(old), drainTaintsOf(next)) && isUnreachable(old) === isUnreachable(next)) return;
+    if (jsonEqual(drainTaintsOf(old), drainTaintsOf(next)) && jsonEqual(failureTaintsOf(old), failureTaintsOf(next)))
+      return;
     const name = (next ?? old)?.metadata.name;
     for (const { metadata, spec } of pods.values()) {
       if (spec.nodeName === name) wake(`${metadata.namespace}/${metadata.labels?.[labels.runtime]}`);

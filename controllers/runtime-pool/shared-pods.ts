@@ -16,7 +16,7 @@ import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import { autoscale, type ScalePlan } from "./autoscale.ts";
 import { type Contender, footprintOf, isInTheWayOf, mustGiveWayTo, wantsReplicaOf } from "./contention.ts";
-import { type PlacedSet, type Split, splitCordoned, withCordoned } from "./cordon.ts";
+import { isStranded, type PlacedSet, type Split, splitCordoned, withCordoned } from "./cordon.ts";
 import { allowedGrowth, type FinishedRun } from "./growth.ts";
 import {
   acceptsWork,
@@ -71,7 +71,7 @@ export function planSharedPods(pool: ObservedSharedPods, time: ReconcileTimer): 
     ...pool.sets.map(({ set }) => sizeOfPod(set.spec.template)),
     ...pool.demand.keys(),
   ]);
-  const groups = [...sizes].map((size) => groupOf(pool, size));
+  const groups = [...sizes].map((size) => groupOf(pool, size, time));
   const plans = planInTurn(pool, groups, time);
   const main = plans.find(({ size }) => size === templateSize) as GroupPlan;
   const larger = plans.filter((plan) => plan !== main).sort((a, b) => (a.size < b.size ? -1 : 1));
@@ -102,11 +102,11 @@ function oldPodsToKeep(old: ObservedState["old"], { updated, shortage }: Rollout
   return shortage > 0 && !isMakingWay ? Math.max(0, working - 1) : working;
 }
 
-function groupOf({ runtime, sets, ...pool }: ObservedSharedPods, size: Size): Group {
+function groupOf({ runtime, sets, ...pool }: ObservedSharedPods, size: Size, time: ReconcileTimer): Group {
   const hash = sizedHash(pool.hash, size);
   const ofSize = sets.filter(({ set }) => sizeOfPod(set.spec.template) === size);
   const current = ofSize.find(({ set }) => set.metadata.labels?.[labels.templateHash] === hash);
-  const split = current && splitCordoned(current);
+  const split = current && splitCordoned(current, (pod) => isStranded(pod, current.set, pool.nodeOf(pod), time));
   const observed = {
     replicas: replicasOf(runtime.spec),
     drainTimeoutMs: drainTimeoutOf(runtime.spec),
