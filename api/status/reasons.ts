@@ -334,6 +334,10 @@ const workflow = {
     "A job requests more than any Pod of its Runtime can offer.",
     "Lower resources.requests in a new run, or raise the setting of the Runtime that the message names.",
   ],
+  ReplacingWorkspace: [
+    "The job's Pod is not ready, and no step has started there. The job gets a new workspace on another Pod.",
+    "No action is needed.",
+  ],
   WorkspaceCapacity: ["A job is waiting for its workspace to become available.", "Check the Runtime's Pods."],
   WorkspaceAvailable: ["The workspaces of all running jobs are available.", "No action is needed."],
 } as const;

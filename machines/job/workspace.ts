@@ -5,7 +5,7 @@ import * as updates from "./status.ts";
 const replaceLost = {
   actions: [write(updates.renameWorkspace), "createWorkspace"],
   description:
-    "The workspace's Pod was lost before any step ran on it, or began to drain while the job was queued. The job gets a new workspace.",
+    "The workspace's Pod was lost or not ready before any step ran on it, or began to drain while the job was queued. The job gets a new workspace.",
   meta: { writer: "controller" },
 } as const;
 

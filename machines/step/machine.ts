@@ -154,7 +154,7 @@ export const stepMachine = setup({
             guard: "hasNamesLeft",
             actions: ["deleteRun", write(updates.rename), "createRun"],
             description:
-              "The workspace was lost before anything ran in it. The step gets a new Run in the new workspace.",
+              "The workspace was lost, or its Pod was not ready, before anything ran in it. The step gets a new Run in the new workspace.",
             meta: { writer: "controller" },
           },
           {

@@ -85,7 +85,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       "runtime/agent/{attempts,batches,ports,services,sessions}/**",
     ],
   ),
-  ...clusterSuite("nodes", ...draining),
+  ...clusterSuite("nodes", ...draining, "controllers/workflow-run/job/unready-pod.ts"),
   ...clusterSuite("durable-jobs", ...draining, ...savedWorkspaces),
   ...clusterSuite("large-workspaces", ...draining, ...savedWorkspaces),
   ...clusterSuite(

@@ -5,6 +5,7 @@ import { namespace, SimulatedCluster } from "./cluster.ts";
 import { Components } from "./components.ts";
 import { faultKinds } from "./faults.ts";
 import { type ClusterLimits, LimitedCluster } from "./limited-cluster.ts";
+import { Nodes } from "./nodes.ts";
 import { autoscalingRules } from "./rules/autoscaling.ts";
 import type { SimArchive } from "./sim-archive.ts";
 import { SimNode } from "./sim-node.ts";
@@ -16,14 +17,16 @@ export async function createFaultFreeSimulation(
   podStartMs: number,
   archive?: SimArchive,
   workspaceTtlSeconds?: number,
-  limits?: ClusterLimits,
+  machines?: ClusterLimits | "several nodes",
 ) {
   const cluster = new SimulatedCluster(1, new Set(faultKinds), archive);
-  cluster.addRules(autoscalingRules(cluster, cluster.report));
+  const nodes = machines === "several nodes" ? new Nodes(cluster) : undefined;
+  cluster.addRules(autoscalingRules(cluster, cluster.report, nodes));
   await cluster.user.of(namespaces).create({ metadata: { name: namespace } });
   const node = new SimNode(cluster, {}, podStartMs);
   const components = new Components(cluster, node, "cluster", {}, workspaceTtlSeconds);
-  if (limits) components.limitCapacity(new LimitedCluster(cluster, limits));
+  if (nodes) components.enableMaintenance(nodes);
+  if (typeof machines === "object") components.limitCapacity(new LimitedCluster(cluster, machines));
   components.startAll();
   await cluster.user.of(runtimes).create({
     metadata: { name: "bash", namespace },
@@ -33,6 +36,7 @@ export async function createFaultFreeSimulation(
   return {
     cluster,
     node,
+    nodes,
     components,
     /** @throws Error if a rule is violated */
     async elapse(ms: number): Promise<void> {

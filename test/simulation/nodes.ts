@@ -6,13 +6,15 @@ import type { Client, ResourceType } from "#kube/resource.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { nodeName } from "#local/node/node.ts";
+import { timestamp } from "#util/time.ts";
 import type { SimulatedCluster } from "./cluster.ts";
 import type { SimulatedProcess } from "./process.ts";
 
 const podsPerNode = 2;
 
 /**
- * The Node objects of a simulation, which the embedded API server does not serve. A cordoned node gets no more Pods.
+ * The Node objects of a simulation, which the embedded API server does not serve. An unreachable node counts as
+ * cordoned, and neither gets more Pods.
  */
 export class Nodes {
   readonly #api = new FakeApi();
@@ -74,5 +76,20 @@ export class Nodes {
     this.#cluster.trace.add(`${name} is uncordoned`);
     await this.#client.of(nodes).delete({ name });
     this.#cordoned.delete(name);
+  }
+
+  /** Kubernetes adds `NoSchedule` at once, and `NoExecute` when it has decided to evict the node's Pods. */
+  async markUnreachable({ spec: { nodeName: name = "" } }: Pod, effects: readonly string[]): Promise<void> {
+    if (this.#cordoned.has(name)) return;
+    this.#cordoned.add(name);
+    this.#everCordoned.add(name);
+
+    const timeAdded = timestamp(this.#cluster.clock.now());
+    const taints = effects.map((effect) => ({ key: "node.kubernetes.io/unreachable", effect, timeAdded }));
+    await this.#client.of(nodes).create({ metadata: { name }, spec: { taints } });
+  }
+
+  async markReachable({ spec: { nodeName: name = "" } }: Pod): Promise<void> {
+    await this.uncordon(name);
   }
 }

@@ -218,7 +218,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
       await deleteObject(deps, runs, run, { reason, ifUnchanged: true });
       informers.runs.noteDelete(run);
     } catch (error) {
-      // The Run has changed in the meantime. It no longer belongs to a step, so the follow-up asks it to terminate.
+      // The Run has changed in the meantime. If it no longer belongs to a step, a follow-up asks it to terminate.
       if (!isNotFound(error) && !isConflict(error)) throw error;
     }
   }
@@ -276,7 +276,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
   }
 
   async function follow(observed: ObservedState, status: WorkflowRunStatus): Promise<void> {
-    const { abandoned, unneeded, reclaimed, saved, resumed } = followUps(observed, status);
+    const { abandoned, withdrawn, unneeded, reclaimed, saved, resumed } = followUps(observed, status);
     const known = options.waitingActions(observed.run);
     // An action should not wait until hundreds of workspaces have their TTL. The reconcile that handles the action
     // continues with them.
@@ -287,6 +287,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
         do: () => reclaim(workspace, attempt),
       })),
       ...abandoned.map((run) => ({ name: run.metadata.name, do: () => cancel(run, observed) })),
+      ...withdrawn.filter(neverClaimed).map((run) => ({ name: run.metadata.name, do: () => deleteUnclaimed(run) })),
       ...saved.map((workspace) => ({
         name: workspace.metadata.name,
         do: () => deleteWorkspace(workspace, "the files of its job are saved, so the job releases its Pod"),

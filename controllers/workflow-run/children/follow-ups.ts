@@ -3,12 +3,14 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs/spec.ts";
+import { scriptsOf } from "#api/workflows/job-times.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { EvictionThreshold } from "#api/workspaces/eviction.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { keptFiles } from "#workflows/children/workspace.ts";
+import { withdrawnRunOf } from "../job/unready-pod.ts";
 import { archiveToMove, isSuperseded, workspaceNameOf } from "../job/workspace.ts";
-import { allOwned, type ObservedState } from "../run/context.ts";
+import { allOwned, ifOwned, type ObservedState } from "../run/context.ts";
 
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */
 export interface FollowUps {
@@ -17,6 +19,8 @@ export interface FollowUps {
    * terminate.
    */
   readonly abandoned: readonly Run[];
+  /** The Runs of jobs that leave a Pod that is not ready. They are deleted, unless they have started. */
+  readonly withdrawn: readonly Run[];
   /**
    * The workspaces of finished job attempts, and replaced workspaces that hold a Pod. They get their TTL now, and not
    * earlier.
@@ -65,6 +69,7 @@ export function followUps(observed: ObservedState, status: WorkflowRunStatus): F
     owned.filter(matches).map(({ workspace }) => workspace);
   return {
     abandoned: abandonedRuns(observed, status),
+    withdrawn: withdrawnRuns(observed, status),
     unneeded: select(isUnneeded),
     reclaimed: owned.filter(isReclaimed).map(({ workspace, job }) => ({ workspace, attempt: job?.attempt ?? 1 })),
     saved: select(isSaved),
@@ -82,6 +87,13 @@ function abandonedRuns({ runs }: ObservedState, status: WorkflowRunStatus): Run[
   }
   return allOwned(runs).filter((run) => needsTermination(run) && !wanted.has(run.metadata.name));
 }
+
+const withdrawnRuns = ({ runs }: ObservedState, { jobs = {} }: WorkflowRunStatus): Run[] =>
+  Object.values(jobs)
+    .filter(({ phase }) => phase === "Running")
+    .flatMap(scriptsOf)
+    .flatMap((step) => withdrawnRunOf(step) ?? [])
+    .flatMap((name) => ifOwned(runs.get(name)) ?? []);
 
 /** A workspace, and the job that its labels name. */
 interface JobWorkspace {

@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { deadlineOf } from "#api/workflows/job-times.ts";
+import { deadlineOf, scriptsOf } from "#api/workflows/job-times.ts";
 import type { jobMachine } from "#machines/job/machine.ts";
 import { workspaceDueTime } from "#machines/job/retry.ts";
 import type { JobFields } from "#machines/job/status.ts";
@@ -28,6 +28,7 @@ import { needsObservers, observeStartError, queueObservers, type StartError } fr
 import { continuedMarker, retryFacts } from "./observe-stop.ts";
 import { podOf } from "./pod.ts";
 import { stepResources } from "./resources.ts";
+import { hasWithdrawnRun, replacingWorkspace } from "./unready-pod.ts";
 import {
   crashIn,
   isIsolatedOn,
@@ -96,7 +97,7 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   },
   EMPTY_WORKSPACE_LOST(context, job) {
     const found = unusedWorkspace(context, job)?.found;
-    const message = found && (whyReplaced(context, found) ?? whyLeftEarly(context, job));
+    const message = found && (whyReplaced(context, found) ?? whyLeftEarly(context, job) ?? whyWithdrawn(context));
     return message === undefined ? undefined : { message, now: context.now };
   },
   WORKSPACE_MISSING(context, job) {
@@ -119,6 +120,12 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
     return rejection && { ...rejection, reason: "ChildRefused", ...continuedMarker(context) };
   },
 };
+
+/** Reads the stored steps, because the step has already got a new Run in this reconcile. */
+function whyWithdrawn(context: JobContext): string | undefined {
+  const steps = scriptsOf({ ...storedJob(context) });
+  return steps.some((step) => hasWithdrawnRun(context, step)) ? replacingWorkspace.message : undefined;
+}
 
 function queueKeyOf(context: JobContext): string | undefined {
   const runtime = runtimeNameOf(context);

@@ -6,6 +6,7 @@ import type { StepEvent, stepMachine } from "#machines/step/machine.ts";
 import { cannotStartReasons, hasNamesLeft, type StepFields } from "#machines/step/status.ts";
 import { noStepEnded } from "#machines/work/derive.ts";
 import { timestamp } from "#util/time.ts";
+import { keptFiles } from "#workflows/children/workspace.ts";
 import { isCacheSave } from "#workflows/plan.ts";
 import {
   observeMissing,
@@ -16,6 +17,7 @@ import {
   recordChildAfterMs,
 } from "../children/observe.ts";
 import { budgetOf, type JobContext } from "../job/context.ts";
+import { hasWithdrawnRun, isOnUnreadyPod, replacingWorkspace, withdrawnRunOf } from "../job/unready-pod.ts";
 import { isMoving, whyFilesLost, whyReplaced, workspaceOf } from "../job/workspace.ts";
 import { firstSeen, ifOwned } from "../run/context.ts";
 import { buildRun, runNameOf } from "./build-run.ts";
@@ -63,6 +65,9 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
     return loss && { ...loss, ...(isCacheSave(context.step) && { continued: true }) };
   },
   EMPTY_WORKSPACE_LOST(context, status) {
+    if (requested(context, status) && hasWithdrawnRun(context, status))
+      return { message: replacingWorkspace.message, runName: nextName(context, status), now: context.now };
+
     // A new Run is useless unless the job gets a new workspace.
     if (!ownedObject(requested(context, status)) || hasUsedFiles(context) || !hasNamesLeft(context.jobStatus))
       return undefined;
@@ -75,7 +80,7 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
   CHILD_MISSING: (context, status) => observeMissing(context, requested(context, status)),
   CHILD_SEEN(context, status) {
     const run = ownedObject(requested(context, status));
-    return run && !lossBeforeClaim(context, status) ? observeProgress(context, run) : undefined;
+    return run && !lossBeforeClaim(context, status) ? observeProgress(context, run, status) : undefined;
   },
 };
 
@@ -132,7 +137,19 @@ function lossBetweenAttempts(context: StepContext, status: StepFields) {
   return message === undefined ? undefined : { message, now: context.now };
 }
 
-function observeProgress(context: StepContext, run: Run) {
+function leavesUnreadyPod(context: StepContext, run: Run, status: StepFields): boolean {
+  if (!neverClaimed(run) || run.spec.termination !== undefined) return false;
+  // The deletion of the Run may be on its way, so the decision holds even if the Pod is ready again.
+  if (withdrawnRunOf(status) !== undefined) return true;
+
+  // A user may have changed the files of a workspace that a Retry has kept.
+  const { jobStatus } = context;
+  if (hasUsedFiles(context) || keptFiles(jobStatus) !== undefined) return false;
+  const canBeReplaced = jobStatus.phase === "Running" && [jobStatus, status].every(hasNamesLeft);
+  return canBeReplaced && isOnUnreadyPod(ifOwned(workspaceOf(context)));
+}
+
+function observeProgress(context: StepContext, run: Run, status: StepFields) {
   const since = firstSeen(context, run);
   const { phase, reason, startTime, attempt } = run.status ?? { phase: "Pending" };
   const message = runMessage(context, run);
@@ -151,5 +168,6 @@ function observeProgress(context: StepContext, run: Run) {
     ...(waits && isMoving(context) && { reason: "WorkspaceInTransfer", message: moving }),
     ...(failing !== undefined && { reason: "WorkspaceInTransfer", message: budgetOf(context).clip(failing) }),
     ...(neverFitsReason !== undefined && { reason: "RequestTooLarge", message: neverFitsReason }),
+    ...(leavesUnreadyPod(context, run, status) && replacingWorkspace),
   };
 }

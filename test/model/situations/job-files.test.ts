@@ -374,6 +374,21 @@ testCombinations(
 );
 
 testCombinations(
+  "that a job leaves an unready Pod only when its first step can no longer start there",
+  { reason: ["ReplacingWorkspace", "WorkspacePodNotReady"], run: ["Pending", "Running", "deleted"] },
+  ({ reason, run }) => {
+    const status: JobStatus = { ...running, steps: [{ ...active, reason }, next] };
+    const observed = run === "deleted" ? {} : withRun({ phase: run });
+    const leaves = reason === "ReplacingWorkspace" && run === "deleted";
+    return {
+      status,
+      objects: around(status, { status: bound }, observed),
+      reports: { EMPTY_WORKSPACE_LOST: leaves && { message: containing("not ready"), now } },
+    };
+  },
+);
+
+testCombinations(
   "a long rejection in full only if the status has the space",
   { length: [100, 1000], bytesLeft: [undefined, 10_000, 0], hasPages: booleans },
   ({ length, bytesLeft, hasPages }) => {

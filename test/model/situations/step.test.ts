@@ -3,11 +3,24 @@ import { maxJobArtifacts, type StepStatus } from "#api/kinds/workflow-run.ts";
 import type { StepContext } from "#controllers/workflow-run/step/context.ts";
 import { stepObservers } from "#controllers/workflow-run/step/observe-script.ts";
 import { type StepEvent, stepMachine } from "#machines/step/machine.ts";
+import { hasNamesLeft } from "#machines/step/status.ts";
 import { timestamp } from "#util/time.ts";
 import { childRunNameOf } from "#workflows/children/run.ts";
 import { resultOutput } from "#workflows/step-runner/protocol.ts";
 import { artifact, job } from "../arrangements/workflow-fixture.ts";
-import { type Case, compiled, containing, inPhases, invalid, now, ownedRun, owner, podLost } from "./job-objects.ts";
+import {
+  type Case,
+  compiled,
+  containing,
+  inPhases,
+  invalid,
+  now,
+  ownedRun,
+  ownedWorkspace,
+  owner,
+  podLost,
+  workspaceName,
+} from "./job-objects.ts";
 import { observerSituations, testObservers } from "./situations.ts";
 import {
   cancelAfter,
@@ -27,7 +40,19 @@ const github = compiled({
   github: {},
   jobs: { build: job([{ id: "step", github: { step: { run: "true" }, post: true } }], { github: {} }) },
 });
-const phases = inPhases<StepStatus, StepObjects, StepEvent, StepContext>;
+
+/** A step that is replacing its workspace has separate situations. */
+const phasesIf =
+  (isReplacing: boolean): typeof inPhases<StepStatus, StepObjects, StepEvent, StepContext> =>
+  (...args) =>
+    Object.fromEntries(
+      Object.entries(inPhases<StepStatus, StepObjects, StepEvent, StepContext>(...args)).map(([name, situation]) => [
+        name,
+        (status: { readonly phase: string; readonly reason?: string }) =>
+          (status.reason === "ReplacingWorkspace") === isReplacing ? situation(status) : undefined,
+      ]),
+    );
+const [phases, whileReplacing] = [phasesIf(false), phasesIf(true)];
 
 const subject = stepContextOf({ name: "step", phase: "Waiting" }, { plan }).step;
 const nameAt = (collision: number) => childRunNameOf({ owner, job: "build", step: subject, jobAttempt: 1, collision });
@@ -62,6 +87,26 @@ const failed = { type: "CHILD_FAILED", reason: "ExitNonZero", now } as const;
 const exited = { phase: "Failed", reason: "ExitNonZero", message: "no" } as const;
 const result = (report: object) => ({ [resultOutput]: JSON.stringify(report) });
 
+const replacing = { reason: "ReplacingWorkspace", message: containing("starts on another Pod") };
+const staying = { reason: "WorkspacePodNotReady", message: "the job's Pod is not ready" };
+
+/** The step's Run waits for the Pod of its workspace. */
+const onUnreadyPod =
+  (report: typeof replacing, more: More = {}, runStatus: Partial<RunStatus> = {}, mode?: "DedicatedPod") =>
+  (status: StepStatus): Case<StepObjects, StepEvent> => {
+    const name = workspaceName({ phase: "Running", attempt: 1, ...more.job });
+    const conditions = [
+      { type: "PodReady", status: "False" as const, reason: "PodNotReady", message: "", lastTransitionTime: startTime },
+    ];
+    const workspace = ownedWorkspace(name, { spec: { ...(mode && { mode }) }, status: { phase: "Bound", conditions } });
+    const waiting: RunStatus = { phase: "Pending", reason: "WorkspacePodNotReady", startTime, ...runStatus };
+    const [objects] = run(waiting, false, more)(status);
+    return [
+      { ...objects, observed: { ...objects.observed, workspaces: new Map([[name, workspace]]) } },
+      { type: "CHILD_SEEN", startTime, ...(hasNamesLeft(status) ? report : staying) },
+    ];
+  };
+
 testObservers("step", {
   inputs: observerSituations(stepMachine, stepObservers, {
     ...phases(["Waiting"], stepContextOf, {
@@ -78,6 +123,34 @@ testObservers("step", {
         { plan: stepPlan({ run: "true", artifacts: [{ from: "jobs.left.artifacts.dist", path: "dist" }] }) },
         turn,
         { type: "CANNOT_START", reason: "ArtifactMissing", message: containing("dist"), now },
+      ],
+    }),
+    ...phases(["Running"], stepContextOf, {
+      "the Pod of the empty workspace is not ready": onUnreadyPod(replacing),
+      "the Pod is not ready, and a step has used the files": onUnreadyPod(staying, { first: filesLost.first }),
+      "the Pod is not ready, and a Retry has kept the files": onUnreadyPod(staying, {
+        job: { opened: { runAttempt: 1, attempt: 1, filesOf: { attempt: 1, collision: 0 } } },
+      }),
+      "the Pod is not ready, and the job has no workspace names left": onUnreadyPod(staying, {
+        job: { collision: 100 },
+      }),
+      "the Pod is not ready between two attempts": onUnreadyPod(staying, {}, { attempt: 1 }),
+      "a dedicated Pod is not ready": onUnreadyPod(staying, {}, {}, "DedicatedPod"),
+    }),
+    ...whileReplacing(["Running"], stepContextOf, {
+      "the Pod is ready again before the Run is deleted": run(
+        { phase: "Pending", reason: "InsufficientCapacity", startTime },
+        { type: "CHILD_SEEN", startTime, ...replacing },
+      ),
+      "the Run has started before it could be deleted": run(
+        { phase: "Running", attempt: 1, startTime },
+        { type: "CHILD_SEEN", startTime },
+        { ageMs: 1000 },
+      ),
+      "the Run on the unready Pod has been deleted": ({ collision = 0 }) => [
+        { plan },
+        missing,
+        { type: "EMPTY_WORKSPACE_LOST", message: replacing.message, runName: nameAt(collision + 1), now },
       ],
     }),
     ...phases(["Running", "Stopping"], stepContextOf, {
