@@ -7,7 +7,8 @@ import { Command } from "commander";
 import { explainFailure } from "#test/simulation/failure.ts";
 import { type FaultKind, faultKinds } from "#test/simulation/faults.ts";
 import { describeCoverage } from "#test/simulation/guarantees/checks.ts";
-import { defaultSeconds, simulate } from "#test/simulation/simulate.ts";
+import { settingsOf } from "#test/simulation/settings.ts";
+import { defaultSeconds, type SimulationOptions, simulate } from "#test/simulation/simulate.ts";
 import { compareFile, compareWorkflows } from "#test/workflows/compare-seeds.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 import { Ledger } from "./sim/ledger.ts";
@@ -48,7 +49,9 @@ const options = new Command("npm run sim --")
   .option("--without <faults>", `fault kinds to disable: ${faultKinds.join(", ")}`, namesOf(faultKinds))
   .option("--max-operations <n>", "maximum number of simulated user operations", wholeNumber())
   .option("--saving", "move jobs with deleted Pods, drains and long gates, and turn on the retention")
+  .option("--no-saving", "turn that off in every seed")
   .option("--autoscaling", "enable autoscaling on the Runtimes")
+  .option("--no-autoscaling", "use fixed pools in every seed")
   .option("--functions", "simulate users of Functions instead of tasks and workflows")
   .option("--archive", "archive finished WorkflowRuns, and retry them from the archive")
   .option("--batches", "simulate users of Batches instead of tasks and workflows")
@@ -56,6 +59,10 @@ const options = new Command("npm run sim --")
   .option("--workflow-file <file>", "compare the scenario in this file with the reference interpreter")
   .option("--trace", "print a trace of each simulation")
   .option("--seen", "count the phases and reasons that occurred")
+  .addHelpText(
+    "after",
+    "\nBy default, four of five seeds use both --saving and --autoscaling, as a new installation does.",
+  )
   .parse()
   .opts<SimOptions>();
 
@@ -69,12 +76,18 @@ if (options.workflows !== undefined || options.workflowFile !== undefined) {
 }
 
 const { without = new Set(), maxOperations = Number.POSITIVE_INFINITY, seconds, workers } = options;
-const { autoscaling = false, saving = false, functions = false, batches = false, archive = false } = options;
+const { functions = false, batches = false, archive = false } = options;
 const from = options.seed ?? options.from;
 const count = options.seed === undefined ? options.seeds : 1;
 const ledger = new Ledger(options.resume);
 const seeds = Array.from({ length: count }, (_, index) => from + index).filter((seed) => !ledger.clean.has(seed));
 if (seeds.length < count) console.log(`${count - seeds.length} of ${count} seeds were clean in an earlier run`);
+
+function optionsOf(seed: number): SimulationOptions {
+  const defaults = settingsOf(seed);
+  const { saving = defaults.saving, autoscaling = defaults.autoscaling } = options;
+  return { seed, without, maxOperations, seconds, autoscaling, saving, functions, batches, archive };
+}
 
 /** Shrinking a failure takes dozens of simulations, so only the first failures are shrunk. */
 const maxExplained = 2;
@@ -105,7 +118,7 @@ async function take(outcome: SeedResult): Promise<void> {
   else {
     failures.push(outcome);
     const explains = !options.trace && failures.length <= maxExplained;
-    const again = { seed, without, maxOperations, seconds, autoscaling, saving, functions, batches, archive };
+    const again = optionsOf(seed);
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
@@ -117,27 +130,11 @@ async function take(outcome: SeedResult): Promise<void> {
 if (options.trace) {
   // People read traces, so the simulations run sequentially.
   for (const seed of seeds) {
-    const result = await simulate({
-      seed,
-      without,
-      maxOperations,
-      seconds,
-      autoscaling,
-      saving,
-      functions,
-      batches,
-      archive,
-    });
+    const result = await simulate(optionsOf(seed));
     console.log(result.trace.lines.join("\n"));
     await take(outcomeOf(result));
   }
-} else
-  await runSimulations(
-    seeds,
-    { without, maxOperations, seconds, autoscaling, saving, functions, batches, archive },
-    Math.min(workers, seeds.length),
-    take,
-  );
+} else await runSimulations(seeds, optionsOf, Math.min(workers, seeds.length), take);
 
 const list = (counts: ReadonlyMap<string, number>) =>
   [...counts]

@@ -14,7 +14,7 @@ const maxYoungGenerationSizeMb = 64;
  */
 export async function runSimulations(
   seeds: Iterable<number>,
-  options: Omit<SimulationOptions, "seed">,
+  optionsOf: (seed: number) => SimulationOptions,
   threads: number,
   onEnd: (outcome: SeedResult) => Promise<void> | void,
 ): Promise<void> {
@@ -26,7 +26,7 @@ export async function runSimulations(
         thread ??= new Worker(new URL("./worker.ts", import.meta.url), {
           resourceLimits: { maxYoungGenerationSizeMb },
         });
-        thread.postMessage({ ...options, seed });
+        thread.postMessage(optionsOf(seed));
         const [outcome]: SeedResult[] = await once(thread, "message");
         if (outcome !== undefined) await onEnd(outcome);
       }

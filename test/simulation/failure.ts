@@ -22,8 +22,8 @@ export async function explainFailure(failed: SimulationResult, options: Simulati
       ? ""
       : `--max-operations ${short.maxOperations}`,
     short.seconds === undefined ? "" : `--seconds ${short.seconds}`,
-    short.saving ? "--saving" : "",
-    short.autoscaling ? "--autoscaling" : "",
+    short.saving ? "--saving" : "--no-saving",
+    short.autoscaling ? "--autoscaling" : "--no-autoscaling",
     short.functions ? "--functions" : "",
     short.batches ? "--batches" : "",
     short.archive ? "--archive" : "",

@@ -3,7 +3,7 @@ import { explainFailure } from "./failure.ts";
 import { testSeeds } from "./seeds.ts";
 import { simulate } from "./simulate.ts";
 
-testSeeds(1, 4, { isWhole: false });
+testSeeds(2, 4, { isWhole: false });
 
 test("simulations with saves, drains, long gates and the retention satisfy all rules", {
   timeout: 600_000,

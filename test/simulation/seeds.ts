@@ -7,6 +7,7 @@ import { explainFailure } from "./failure.ts";
 import { faultKinds } from "./faults.ts";
 import { guaranteeChecks } from "./guarantees/checks.ts";
 import { permissionMismatches } from "./permissions.ts";
+import { settingsOf } from "./settings.ts";
 import { simulate } from "./simulate.ts";
 
 /** Events that must occur across enough simulations. If they do not, the simulation has become too tame. */
@@ -72,12 +73,13 @@ export function testSeeds(from: number, count: number, { isWhole }: { readonly i
   const usedPermissions = new Set<string>();
 
   async function checkSeed(seed: number): Promise<void> {
-    const result = await simulate({ seed });
+    const options = { seed, ...settingsOf(seed) };
+    const result = await simulate(options);
     for (const what of result.eventCounts.keys()) seen.add(what);
     for (const kind of result.faults.keys()) faults.add(kind);
     for (const check of result.applied.keys()) applied.add(check);
     for (const permission of result.usedPermissions) usedPermissions.add(permission);
-    if (result.violations.length > 0) expect.fail(await explainFailure(result, { seed }));
+    if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
   }
 
   test.each(Array.from({ length: count }, (_, index) => from + index))("seed %i satisfies all rules", checkSeed);
