@@ -8,7 +8,7 @@ import type { Defect } from "./defects.ts";
 import { Disturbances } from "./disturbances.ts";
 import { controlPlaneFaults, type FaultKind } from "./faults.ts";
 import { AlertRule } from "./guarantees/alerts.ts";
-import { cleanupMs, cleanupRules, hasPausedCleanup } from "./guarantees/cleanup.ts";
+import { cleanupMs, cleanupRules, hasCleanup, hasPausedCleanup } from "./guarantees/cleanup.ts";
 import { concurrencyRules } from "./guarantees/concurrency.ts";
 import { decisionRules } from "./guarantees/decisions.ts";
 import { discardedAttemptRules } from "./guarantees/discarded.ts";
@@ -263,13 +263,14 @@ export async function runUntil(cluster: SimulatedCluster, until: number): Promis
 async function settle(cluster: SimulatedCluster, findProblems: () => Promise<string[]>): Promise<void> {
   const latest = cluster.clock.monotonic() + 10 * maxSettleMs;
   let limit = cluster.clock.monotonic() + maxSettleMs;
-  // Long steps with retries can take more time than that.
-  cluster.addRules({
-    start() {
-      limit = Math.min(latest, cluster.clock.monotonic() + maxSettleMs);
-    },
-  });
+  const extend = () => {
+    limit = Math.min(latest, cluster.clock.monotonic() + maxSettleMs);
+  };
+  // Long steps with retries can take more time than that, and so can a cleanup step that waits for a Pod.
+  cluster.addRules({ start: extend });
+
   while (cluster.violations.length === 0) {
+    if (hasCleanup(cluster)) extend();
     const problems = await findProblems();
     const ofRuns = cluster.objects(workflowRuns).map((workflowRun) => progressProblem(cluster, workflowRun));
     if ((problems.length === 0 && !ofRuns.some(Boolean)) || cluster.clock.monotonic() >= limit) {

@@ -30,13 +30,18 @@ import {
 export const cleanupMs = 5 * 60_000;
 const maxBackoffMs = 60_000;
 
+const isCleaningUp = (cluster: SimulatedCluster, workflowRun: WorkflowRun): boolean =>
+  jobsOf(cluster, workflowRun).some((job) =>
+    [job, ...stepsOf(cluster, job)].some(({ status }) => status.phase === "Stopping"),
+  );
+
+/** Whether a job or an Action is using its time for cleanup. */
+export const hasCleanup = (cluster: SimulatedCluster): boolean =>
+  cluster.objects(workflowRuns).some((run) => !isSuspended(cluster, run) && isCleaningUp(cluster, run));
+
 /** Whether a suspension holds back the cleanup of a job or an Action. */
 export const hasPausedCleanup = (cluster: SimulatedCluster): boolean =>
-  cluster
-    .objects(workflowRuns)
-    .filter((workflowRun) => isSuspended(cluster, workflowRun))
-    .flatMap((workflowRun) => jobsOf(cluster, workflowRun))
-    .some((job) => [job, ...stepsOf(cluster, job)].some(({ status }) => status.phase === "Stopping"));
+  cluster.objects(workflowRuns).some((run) => isSuspended(cluster, run) && isCleaningUp(cluster, run));
 
 export function cleanupRules(cluster: SimulatedCluster): Rule {
   /** The periods in which each run (by UID) or job (by subject) could not clean up. */
