@@ -4,7 +4,8 @@ import { parseAllDocuments } from "yaml";
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { isForbidden } from "#kube/transport.ts";
-import { bashRuntime, clientAs, installPlatform, platformValues, readyRuntime } from "#test/cluster/platform.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
+import { clientAs, installPlatform, platformValues, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, apply, attempt, helm, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 import { objectsOfGuide } from "#test/support/guide-objects.ts";
 
@@ -18,8 +19,8 @@ const actionFor = (name: string, action: string) => ({
 
 test("with kubectl create and wait, a Resume with nothing suspended completes at once and a Stop ends the run", async () => {
   const admin = adminClient();
-  await using namespace = await testNamespace("actions");
-  await readyRuntime(admin, bashRuntime(namespace.name));
+  await using namespace = await namespaceWithStore("actions");
+  await readyRuntime(admin, await defaultRuntime(namespace.name));
   await admin
     .of(workflowRuns)
     .create({ metadata: { name: "ci", namespace: namespace.name }, spec: { jobs: sleeping } });
@@ -68,8 +69,8 @@ test("with kubectl create and wait, a Resume with nothing suspended completes at
 
 test("Retry inputs are validated at admission against the frozen Workflow, and a valid Retry runs again", async () => {
   const admin = adminClient();
-  await using namespace = await testNamespace("retries");
-  await readyRuntime(admin, bashRuntime(namespace.name));
+  await using namespace = await namespaceWithStore("retries");
+  await readyRuntime(admin, await defaultRuntime(namespace.name));
   const ci = { name: "ci", namespace: namespace.name };
   const steps = [{ name: "s", run: "test ${{ inputs.region }} = south" }];
   const inputs = { region: { type: "choice" as const, options: ["north", "south"], default: "north" } };

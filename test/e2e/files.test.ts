@@ -1,6 +1,7 @@
 /** Tests the files of a job's steps on a real cluster, and of a workspace on a claim that outlives its Pod. */
 import { beforeAll, expect, test } from "vitest";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyPods, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
@@ -9,8 +10,8 @@ beforeAll(() => installPlatform());
 
 test("the steps of a job share files on one Pod, and another job has separate files", async () => {
   const client = adminClient();
-  await using namespace = await testNamespace("job");
-  await readyRuntime(client, bashRuntime(namespace.name, { replicas: 2 }));
+  await using namespace = await namespaceWithStore("job");
+  await readyRuntime(client, await defaultRuntime(namespace.name, { replicas: 2 }));
   const created = await client.of(workflowRuns).create({
     metadata: { name: "sharing", namespace: namespace.name },
     spec: {
@@ -50,6 +51,7 @@ test("Runs share a workspace's files on a claim, and a lost workspace leaves non
   await using volume = await volumeFor(namespace.name, "files");
   await apply([claimOf(namespace.name, "files", volume)]);
   const source = { persistentVolumeClaim: { claimName: "files" } };
+  // Without a store, the workspace is not saved.
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name, { workspace: source }));
   const ref = { name: "shared", namespace: namespace.name };
   const workspace = { workspace: { name: "shared" } };

@@ -7,11 +7,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { replicaSelector } from "#api/functions/replicas.ts";
 import { functions, runs } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
-import { bashRuntime, clientAs, installPlatform, podSpec, readyRuntime, small } from "#test/cluster/platform.ts";
-import { adminClient, apply, image, kubectl, type Outcome, testNamespace } from "#test/cluster/support.ts";
+import { clientAs, installPlatform, podSpec, readyRuntime, small } from "#test/cluster/platform.ts";
+import { adminClient, image, kubectl, type Outcome } from "#test/cluster/support.ts";
 import { onRuns, tokenWith } from "#test/cluster/users.ts";
-import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 import { wheel } from "#test/integration/support/package-index.ts";
 
 const admin = adminClient();
@@ -23,15 +23,14 @@ let directory: string;
 beforeAll(async () => {
   await installPlatform();
   directory = cleanup.adopt(await mkdtemp(join(tmpdir(), "krt-functions-")), (path) => rm(path, { recursive: true }));
-  namespace = cleanup.use(await testNamespace("functions")).name;
-  await apply([claimOf(namespace, "artifacts", cleanup.use(await volumeFor(namespace, "artifacts")))]);
+  namespace = cleanup.use(await namespaceWithStore("functions")).name;
   const container = { name: "runtime", image: image("kruntimes-python"), imagePullPolicy: "IfNotPresent" };
   const spec = {
     capacity: { resources: { runs: 8 } },
+    server: { interpreter: "python" } as const,
     template: { spec: podSpec({ containers: [{ ...container, resources: small }] }) },
-    artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } } as const,
   };
-  await readyRuntime(admin, bashRuntime(namespace, spec, "python"));
+  await readyRuntime(admin, await defaultRuntime(namespace, spec, "python"));
 });
 afterAll(() => cleanup.disposeAsync());
 

@@ -10,6 +10,7 @@ import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
 import { held, inPod, releaseHeld } from "#test/cluster/inside.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import {
@@ -39,8 +40,8 @@ let namespace: TestNamespace;
 let pod: string;
 beforeAll(async () => {
   await installPlatform();
-  namespace = await testNamespace("logs");
-  const [ready] = await readyRuntime(adminClient(), bashRuntime(namespace.name));
+  namespace = await namespaceWithStore("logs");
+  const [ready] = await readyRuntime(adminClient(), await defaultRuntime(namespace.name));
   pod = ready?.metadata.name ?? "";
 });
 afterAll(() => namespace[Symbol.asyncDispose]());
@@ -320,6 +321,7 @@ test("when the kubelet rotates a followed log, the agent's copy supplies the rem
 test("a 409 Conflict reports that the Run's Pod and its log were deleted", async () => {
   const client = adminClient();
   await using other = await testNamespace("logs-gone");
+  // Without a store, only the Pod has the log.
   const [first] = await readyRuntime(client, bashRuntime(other.name));
   await finished(client, await client.of(runs).create(bashRun(other.name, "short", "echo gone")));
   await kubectl(["delete", "pod", first?.metadata.name ?? "", "-n", other.name, "--grace-period=0", "--force"]);

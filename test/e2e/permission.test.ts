@@ -11,15 +11,8 @@ import type { New } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
-import {
-  bashRun,
-  bashRuntime,
-  clientAs,
-  finished,
-  installPlatform,
-  readyRuntime,
-  usernameOf,
-} from "#test/cluster/platform.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
+import { bashRun, clientAs, finished, installPlatform, readyRuntime, usernameOf } from "#test/cluster/platform.ts";
 import { adminClient, apply, attempt, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 
 beforeAll(() => installPlatform());
@@ -257,11 +250,11 @@ test("copying labels and owner references does not grant the controller's exempt
 
 test("end to end: two users share a workspace that a third cannot access, and a workflow needs no permission", async () => {
   const admin = adminClient();
-  await using namespace = await testNamespace("use-share");
+  await using namespace = await namespaceWithStore("use-share");
   const { name: n } = namespace;
   await apply(await example(), n);
   await kubectl(["create", "rolebinding", "erik-uses", "-n", n, "--role=use-reports", "--user=erik"]);
-  await readyRuntime(admin, bashRuntime(n, { replicas: 2 }));
+  await readyRuntime(admin, await defaultRuntime(n, { replicas: 2 }));
   const script = (client: Client, name: string, text: string) =>
     client.of(runs).create(bashRun(n, name, text, { workspace: { name: "reports" } }));
   await allowed(clientAs({ user: "erik", groups: ["developers"] }), (attempt) =>

@@ -1,7 +1,8 @@
 /** Asks the API server what each platform identity may do, and checks that it matches the documented table exactly. */
 import { beforeAll, expect, test } from "vitest";
-import { bashRuntime, installPlatform, platformNamespace, readyRuntime, release } from "#test/cluster/platform.ts";
-import { adminClient, kubectl, testNamespace } from "#test/cluster/support.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
+import { installPlatform, platformNamespace, readyRuntime, release } from "#test/cluster/platform.ts";
+import { adminClient, kubectl } from "#test/cluster/support.ts";
 
 beforeAll(() => installPlatform());
 
@@ -160,8 +161,8 @@ test.each(Object.entries(table))("the %s has exactly the permissions in the tabl
 });
 
 test("an agent has permissions only in its namespace, and cannot access Secrets or ConfigMaps or create Runs", async () => {
-  await using namespace = await testNamespace("rbac");
-  await readyRuntime(adminClient(), bashRuntime(namespace.name));
+  await using namespace = await namespaceWithStore("rbac");
+  await readyRuntime(adminClient(), await defaultRuntime(namespace.name));
   const user = `system:serviceaccount:${namespace.name}:runtime-bash`;
   expect(await permissionsOf(user, namespace.name)).toEqual(
     [

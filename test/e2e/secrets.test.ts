@@ -5,9 +5,10 @@ import type { Condition } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { findCondition } from "#api/status/conditions.ts";
 import { configMaps, events, secrets } from "#kube/builtin.ts";
-import { bashRun, bashRuntime, finished, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
+import { bashRun, finished, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
 import { startSshServer } from "#test/cluster/ssh-server.ts";
-import { adminClient, apply, attempt, kubectl, nodeAddress, testNamespace, until } from "#test/cluster/support.ts";
+import { adminClient, apply, attempt, kubectl, nodeAddress, until } from "#test/cluster/support.ts";
 import { claimOf, ownCluster, volumeFor } from "#test/cluster/volumes.ts";
 import { startGitServer } from "#test/integration/support/git-server.ts";
 
@@ -20,14 +21,14 @@ const fromSecret = (variable: string, name: string, key: string) => ({
 
 test("values reach only the program, missing values are reported, and changes apply without a restart", async () => {
   const client = adminClient();
-  await using namespace = await testNamespace("secrets");
+  await using namespace = await namespaceWithStore("secrets");
   const at = (name: string) => ({ name, namespace: namespace.name });
   const password = "correct horse battery";
   await client.of(secrets).create({ metadata: at("db"), stringData: { password } });
   await client.of(configMaps).create({ metadata: at("settings"), data: { level: "debug" } });
   const [pod] = await readyRuntime(
     client,
-    bashRuntime(namespace.name, { secrets: ["db", "later"], configMaps: ["settings"] }),
+    await defaultRuntime(namespace.name, { secrets: ["db", "later"], configMaps: ["settings"] }),
   );
   const podName = pod?.metadata.name ?? "";
 
@@ -78,10 +79,10 @@ const degraded = ({ status }: Runtime) => findCondition(status?.conditions as Co
 
 test("a workspace on a missing claim is reported, and recovers when the claim is created", async () => {
   const client = adminClient();
-  await using namespace = await testNamespace("claim");
+  await using namespace = await namespaceWithStore("claim");
   const ref = { name: "bash", namespace: namespace.name };
   const workspace = { persistentVolumeClaim: { claimName: "files" } };
-  await client.of(runtimes).create(bashRuntime(namespace.name, { workspace }));
+  await client.of(runtimes).create(await defaultRuntime(namespace.name, { workspace }));
   const recordedEvents = await until(
     client,
     runtimes,
@@ -99,9 +100,9 @@ test("a workspace on a missing claim is reported, and recovers when the claim is
 
 test("an in-memory workspace has the configured size", async () => {
   const client = adminClient();
-  await using namespace = await testNamespace("memory");
+  await using namespace = await namespaceWithStore("memory");
   const workspace = { emptyDir: { medium: "Memory", sizeLimit: "16Mi" } };
-  await readyRuntime(client, bashRuntime(namespace.name, { workspace }));
+  await readyRuntime(client, await defaultRuntime(namespace.name, { workspace }));
   const script = `grep -q '^tmpfs /workspace ' /proc/mounts && expr $(stat -f -c '%b * %S' /workspace) '<=' 16777216`;
   const run = await client.of(runs).create(bashRun(namespace.name, "looks", script));
   expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded" });
@@ -110,7 +111,7 @@ test("an in-memory workspace has the configured size", async () => {
 // The servers run on this machine, which Pods of an external cluster may not be able to reach.
 test.runIf(ownCluster)("the image's programs fetch private repositories by commit over https and ssh", async () => {
   const client = adminClient();
-  await using namespace = await testNamespace("git");
+  await using namespace = await namespaceWithStore("git");
   const host = await nodeAddress();
   const login = { username: "ada", password: "correct horse battery" };
   await using git = await startGitServer({
@@ -128,7 +129,7 @@ test.runIf(ownCluster)("the image's programs fetch private repositories by commi
   for (const [name, stringData] of Object.entries(secretData)) {
     await client.of(secrets).create({ metadata: { name, namespace: namespace.name }, stringData });
   }
-  await readyRuntime(client, bashRuntime(namespace.name, { secrets: Object.keys(secretData) }));
+  await readyRuntime(client, await defaultRuntime(namespace.name, { secrets: Object.keys(secretData) }));
   const fetched = async (secret: keyof typeof secretData) => {
     const repoURL = "known_hosts" in secretData[secret] ? `${ssh.address}${git.repository}` : git.url;
     const source = { repoURL, commitSHA: git.commits[0] ?? "", credentialsSecretName: secret };

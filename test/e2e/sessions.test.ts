@@ -6,17 +6,18 @@ import { networkPolicies, pods } from "#kube/builtin.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { openSession } from "#sdk/sessions/open.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
-import { bashRuntime, installPlatform, platformNamespace, podsOf, readyRuntime } from "#test/cluster/platform.ts";
-import { adminClient, type TestNamespace, testNamespace, untilDeleted } from "#test/cluster/support.ts";
+import { installPlatform, platformNamespace, podsOf, readyRuntime } from "#test/cluster/platform.ts";
+import { adminClient, type TestNamespace, untilDeleted } from "#test/cluster/support.ts";
 import { inSessions, onRuns, readAll, tokenWith } from "#test/cluster/users.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 
 let namespace: TestNamespace;
 beforeAll(async () => {
   await installPlatform();
-  namespace = await testNamespace("sessions");
-  await readyRuntime(adminClient(), bashRuntime(namespace.name, { confinement: "BestEffort" }));
+  namespace = await namespaceWithStore("sessions");
+  await readyRuntime(adminClient(), await defaultRuntime(namespace.name));
 });
 afterAll(() => namespace[Symbol.asyncDispose]());
 
@@ -115,7 +116,9 @@ test("a program in the Pod cannot use the session port, which the NetworkPolicy 
 
 test("an isolated session gets a warm Pod, which is replaced while it runs and deleted afterwards", async () => {
   const client = adminClient();
-  await client.of(runtimes).create(bashRuntime(namespace.name, { replicas: 0, isolatedPods: { warm: 1 } }, "apart"));
+  await client
+    .of(runtimes)
+    .create(await defaultRuntime(namespace.name, { replicas: 0, isolatedPods: { warm: 1 } }, "apart"));
   const first = await openSession({ runtime: "apart", isolation: "Pod" }, context());
   await first.exec("touch /tmp/left");
   await expect.poll(() => podsOf(client, namespace.name, "apart"), { timeout: 60_000 }).toHaveLength(2);

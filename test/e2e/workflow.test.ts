@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
+import { newReleaseValues, volumeStore } from "#test/cluster/defaults.ts";
 import { installPlatform } from "#test/cluster/platform.ts";
 import { adminClient, apply, helm, image, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 import { volumeFor } from "#test/cluster/volumes.ts";
@@ -24,18 +25,20 @@ test.each(Object.entries(volumes))(
     await using volume = await volumeFor(namespace.name, "artifacts", { mode });
     const [repository, tag] = image("kruntimes-bash").split(/:(?=[^/:]*$)/);
     const values = {
-      artifacts: { enabled: true, size: "1Gi", storageClassName: volume.storageClassName ?? "", chown },
+      artifacts: { ...volumeStore, size: "1Gi", storageClassName: volume.storageClassName ?? "", chown },
       runtimes: {
         bash: {
           image: { repository, tag, pullPolicy: "IfNotPresent" },
+          // The artifact must pass from one Pod to another.
+          replicas: 2,
           resources: { requests: { cpu: "10m", memory: "64Mi" } },
         },
         python: { enabled: false },
+        node: { enabled: false },
       },
     };
-    await helm(["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace.name, "--values", "-"], {
-      input: JSON.stringify(values),
-    });
+    const install = ["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace.name, ...newReleaseValues];
+    await helm([...install, "--values", "-"], { input: JSON.stringify(values) });
     await kubectl(["wait", "runtime", "--all", "-n", namespace.name, "--for=condition=Available", "--timeout=60s"]);
     await apply(
       await readFile(join(import.meta.dirname, "../../examples/data-sharing/workflow.yaml"), "utf8"),

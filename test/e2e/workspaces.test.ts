@@ -5,6 +5,7 @@ import type { PersistentWorkspace, PersistentWorkspaceSpec } from "#api/kinds/pe
 import { workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
 import { crash, crashWhileRemoving, held, inPod, releaseHeld, signalAgent } from "#test/cluster/inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyPods, readyRuntime } from "#test/cluster/platform.ts";
 import {
@@ -58,11 +59,11 @@ const podReady = ({ status }: PersistentWorkspace) => conditionOf(status?.condit
 const directory = (name: string) => `/workspace/persistent/${name}`;
 
 test.concurrent("a workspace waits for a Pod, and is permanently bound to a ready Pod by the hash of its UID", async () => {
-  await using namespace = await testNamespace("bound");
+  await using namespace = await namespaceWithStore("bound");
   const fixture = inNamespace(namespace.name);
   await fixture.create("early");
   await fixture.until("early", ({ status }) => status?.phase === "Pending" && status.reason === "RuntimeNotFound");
-  const ready = await readyRuntime(client, bashRuntime(namespace.name, { replicas: 3 }));
+  const ready = await readyRuntime(client, await defaultRuntime(namespace.name, { replicas: 3 }));
   const sorted = [...ready].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const names = ["a", "b", "c", "d", "e", "f"];
   for (const name of names) await fixture.create(name);
@@ -87,9 +88,9 @@ test.concurrent("a workspace waits for a Pod, and is permanently bound to a read
 });
 
 test.concurrent("a TTL counts from the last use or the binding, and Retain or no TTL keeps files until deletion", async () => {
-  await using namespace = await testNamespace("ttl");
+  await using namespace = await namespaceWithStore("ttl");
   const fixture = inNamespace(namespace.name);
-  const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
+  const [pod] = await readyRuntime(client, await defaultRuntime(namespace.name));
   const on = fixture.pod(pod?.metadata.name ?? "");
   await fixture.create("unused", { ttlSecondsAfterUnused: 2 });
   await fixture.create("kept", { ttlSecondsAfterUnused: 0, cleanupPolicy: "Retain" });
@@ -119,9 +120,9 @@ test.concurrent("a TTL counts from the last use or the binding, and Retain or no
 });
 
 test.concurrent("a workspace in use is deleted after its Runs finish with their files, and no new Run starts", async () => {
-  await using namespace = await testNamespace("used");
+  await using namespace = await namespaceWithStore("used");
   const fixture = inNamespace(namespace.name);
-  const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
+  const [pod] = await readyRuntime(client, await defaultRuntime(namespace.name));
   const on = fixture.pod(pod?.metadata.name ?? "");
   await fixture.create("ws");
   await fixture.create("beside");
@@ -173,6 +174,7 @@ async function onEach(fixture: ReturnType<typeof inNamespace>, ready: readonly P
 test.concurrent("while its Pod is unresponsive, a workspace stays bound and its deletion waits until the Pod responds or is deleted", async () => {
   await using namespace = await testNamespace("unready");
   const fixture = inNamespace(namespace.name);
+  // A fixed pool keeps exactly these two Pods.
   const ready = await readyRuntime(client, bashRuntime(namespace.name, { replicas: 2 }));
   const [silent, answering] = ready.map(({ metadata }) => fixture.pod(metadata.name));
   const [own = "", other = ""] = await onEach(fixture, ready);
@@ -264,6 +266,7 @@ test.concurrent.each(Object.entries(losses))(
   async (_, loss) => {
     await using namespace = await testNamespace("lost");
     const fixture = inNamespace(namespace.name);
+    // Without a store, the workspace is not saved.
     const [pod] = await readyRuntime(client, bashRuntime(namespace.name, loss.change));
     if (pod === undefined) throw new Error("there is no Pod");
     await fixture.create("ws");
@@ -296,10 +299,10 @@ test.concurrent.each(Object.entries(losses))(
 );
 
 test.concurrent("in-memory files survive container restarts, and are reported as lost after a node restart", async () => {
-  await using namespace = await testNamespace("memory");
+  await using namespace = await namespaceWithStore("memory");
   const fixture = inNamespace(namespace.name);
   const workspace = { emptyDir: { medium: "Memory", sizeLimit: "32Mi" } };
-  const [pod] = await readyRuntime(client, bashRuntime(namespace.name, { workspace }));
+  const [pod] = await readyRuntime(client, await defaultRuntime(namespace.name, { workspace }));
   const on = fixture.pod(pod?.metadata.name ?? "");
   await fixture.create("ws");
   await fixture.does("writer", "ws", "echo data >file");
@@ -320,9 +323,9 @@ test.concurrent("in-memory files survive container restarts, and are reported as
 });
 
 test.concurrent("an agent that crashes while removing a workspace finishes after its restart, and removes nothing else", async () => {
-  await using namespace = await testNamespace("removal");
+  await using namespace = await namespaceWithStore("removal");
   const fixture = inNamespace(namespace.name);
-  const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
+  const [pod] = await readyRuntime(client, await defaultRuntime(namespace.name));
   const on = fixture.pod(pod?.metadata.name ?? "");
   await fixture.create("doomed");
   await fixture.create("beside");

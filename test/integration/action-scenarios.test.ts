@@ -9,14 +9,14 @@ import { runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/r
 import type { Environment } from "#cli/environment.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { tokenUser } from "#local/identities.ts";
-import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { claim, defaultRuntime, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start();
   await cluster.create(persistentVolumeClaims, claim);
-  await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 32 } } }));
+  await cluster.create(runtimes, defaultRuntime({ capacity: { resources: { runs: 32 } } }));
   await cluster.ready("bash", 1);
 });
 afterEach(() => {

@@ -6,14 +6,14 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { applyExampleActions, exampleWithLongTimeouts } from "#test/support/actions-example.ts";
-import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { claim, defaultRuntime, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start();
   await cluster.create(persistentVolumeClaims, claim);
-  await cluster.create(runtimes, bashRuntime());
+  await cluster.create(runtimes, defaultRuntime());
   await cluster.ready("bash", 1);
 });
 afterAll(() => cluster.stop());

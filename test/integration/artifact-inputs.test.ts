@@ -7,7 +7,7 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { namespaces, persistentVolumeClaims } from "#kube/builtin.ts";
 import { tarGz } from "#runtime/artifacts/testing/archives.ts";
-import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRun, bashRuntime, claim, defaultRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { until } from "./support/until.ts";
 
 let cluster: TestCluster;
@@ -17,7 +17,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start();
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(persistentVolumeClaims, { ...claim, metadata: { name: "other", namespace } });
-  await cluster.create(runtimes, bashRuntime());
+  await cluster.create(runtimes, defaultRuntime());
   await cluster.create(
     runtimes,
     bashRuntime({ artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "other" } } }, "elsewhere"),

@@ -9,7 +9,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
-import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRun, claim, defaultRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 const runtimeText = `
 apiVersion: kruntimes.io/v1alpha1
@@ -112,7 +112,7 @@ beforeAll(async () => {
   await cluster.create(persistentVolumeClaims, { ...claim, metadata: { name: "bash-workspace", namespace } });
   const runtime = inNamespace<Runtime>(runtimeText);
   // The specification omits fields that every Runtime needs.
-  await cluster.create(runtimes, { ...runtime, spec: { ...bashRuntime({ replicas: 2 }).spec, ...runtime.spec } });
+  await cluster.create(runtimes, { ...runtime, spec: { ...defaultRuntime({ replicas: 2 }).spec, ...runtime.spec } });
   await cluster.ready("bash", 2);
 });
 afterAll(() => cluster?.stop());

@@ -21,7 +21,7 @@ import {
   workflows,
 } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { bashRuntime, claim, defaultRuntime, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 
 const jobWorkspaceTtlSeconds = 1;
 
@@ -31,7 +31,7 @@ beforeAll(async () => {
   outside = await mkdtemp(join(tmpdir(), "krt-test-"));
   cluster = await TestCluster.start({ jobWorkspaceTtlSeconds });
   await cluster.create(persistentVolumeClaims, claim);
-  await cluster.create(runtimes, bashRuntime({ replicas: 2 }));
+  await cluster.create(runtimes, defaultRuntime({ replicas: 2 }));
   await cluster.ready("bash", 2);
 });
 afterAll(async () => {

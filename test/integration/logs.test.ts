@@ -8,7 +8,7 @@ import { runs, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { createLogs, fromStart, type LogItem, type Logs } from "#sdk/logs/logs.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
-import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRun, bashRuntime, claim, defaultRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;
 let token: string;
@@ -18,7 +18,7 @@ beforeAll(async () => {
   token = await cluster.token();
   logs = createLogs({ transport: cluster.transport, clock: systemClock, random: systemRandom });
   await cluster.create(persistentVolumeClaims, claim);
-  await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 16 } } }));
+  await cluster.create(runtimes, defaultRuntime({ capacity: { resources: { runs: 16 } } }));
   await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 4 } } }, "other"));
   await Promise.all([cluster.ready("bash", 1), cluster.ready("other", 1)]);
 });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { EnvVar, Run, RunSpec } from "#api/kinds/run.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { configMaps, events, persistentVolumeClaims, secrets } from "#kube/builtin.ts";
-import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRun, bashRuntime, claim, defaultRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { type GitServer, startGitServer } from "./support/git-server.ts";
 
 const password = "correct horse battery";
@@ -31,7 +31,7 @@ beforeAll(async () => {
   });
   await cluster.create(
     runtimes,
-    bashRuntime({ secrets: ["db", "odd", "git", "stale", "later", "changing"], configMaps: ["settings", "none"] }),
+    defaultRuntime({ secrets: ["db", "odd", "git", "stale", "later", "changing"], configMaps: ["settings", "none"] }),
   );
   await cluster.ready("bash", 1);
 });

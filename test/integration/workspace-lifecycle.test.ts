@@ -8,7 +8,7 @@ import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { isNotFound } from "#kube/transport.ts";
-import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRun, bashRuntime, claim, defaultRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;
 let outside: string;
@@ -16,7 +16,7 @@ beforeAll(async () => {
   outside = await mkdtemp(join(tmpdir(), "krt-test-"));
   cluster = await TestCluster.start();
   await cluster.create(persistentVolumeClaims, claim);
-  await cluster.create(runtimes, bashRuntime());
+  await cluster.create(runtimes, defaultRuntime());
   await cluster.create(persistentVolumeClaims, { ...claim, metadata: { ...claim.metadata, name: "files" } });
   const onClaim = { workspace: { persistentVolumeClaim: { claimName: "files" } } };
   await cluster.create(runtimes, bashRuntime(onClaim, "claimed"));

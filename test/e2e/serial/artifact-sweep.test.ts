@@ -3,10 +3,10 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { leases } from "#kube/builtin.ts";
 import { sweepLease } from "#runtime/agent/storage/sweeper.ts";
+import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
 import { besideAgent, type PodRef } from "#test/cluster/inside.ts";
-import { bashRun, bashRuntime, finished, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
-import { adminClient, apply, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
-import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
+import { bashRun, finished, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
+import { adminClient, until, untilDeleted } from "#test/cluster/support.ts";
 import { parseTime } from "#util/time.ts";
 
 beforeAll(() => installPlatform({ controller: { artifactSweepInterval: "4s" } }));
@@ -21,12 +21,9 @@ async function stored(pod: PodRef): Promise<string[]> {
 
 test("sweeps keep the data of Runs, WorkflowRuns and waiting consumers, and delete everything else", async () => {
   const client = adminClient();
-  await using namespace = await testNamespace("sweep");
+  await using namespace = await namespaceWithStore("sweep");
   const ref = (name: string) => ({ name, namespace: namespace.name });
-  await using volume = await volumeFor(namespace.name, "artifacts");
-  await apply([claimOf(namespace.name, "artifacts", volume)]);
-  const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
-  const [pod] = await readyRuntime(client, bashRuntime(namespace.name, { replicas: 2, artifactStore }));
+  const [pod] = await readyRuntime(client, await defaultRuntime(namespace.name, { replicas: 2 }));
   const on = { namespace: namespace.name, name: pod?.metadata.name ?? "" };
   /** Waits for a complete sweep to start and finish, by waiting until the turn after the next is taken. */
   const sweeps = async () => {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { bashRuntime, claim, workflowRun } from "#test/integration/support/cluster.ts";
+import { claim, defaultRuntime, workflowRun } from "#test/integration/support/cluster.ts";
 import { KubectlCluster } from "./support/kubectl.ts";
 
 let cluster: KubectlCluster;
@@ -15,7 +15,7 @@ const kubectl = (args: string | readonly string[], input?: string) => cluster.ku
 beforeAll(async () => {
   cluster = await KubectlCluster.start();
   await cluster.cluster.create(persistentVolumeClaims, claim);
-  await cluster.cluster.create(runtimes, bashRuntime());
+  await cluster.cluster.create(runtimes, defaultRuntime());
   await cluster.cluster.ready("bash", 1);
 });
 afterAll(() => cluster?.stop());

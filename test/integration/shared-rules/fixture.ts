@@ -127,9 +127,10 @@ export class Fixture implements AsyncDisposable {
     await (await this.startRollout(runtime)).finished();
   }
 
-  /** Scales the only Runtime to zero, and waits until its Pods are deleted. */
+  /** Lets the only Runtime become idle with a minimum of zero, and waits until its Pods are deleted. */
   async removePods(runtime = "bash"): Promise<void> {
-    await this.client.of(runtimes).patch({ name: runtime, namespace }, { spec: { replicas: 0, autoscaling: null } });
+    const spec = { replicas: 0, autoscaling: { idleTimeout: "1s" } };
+    await this.client.of(runtimes).patch({ name: runtime, namespace }, { spec });
     await this.expect.poll(async () => (await this.client.of(pods).list({ namespace })).items).toEqual([]);
   }
 

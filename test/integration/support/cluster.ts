@@ -7,6 +7,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { actions, persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { runtimeOf } from "#cli/local/runtimes.ts";
 import { apiVersionOf, type Pod, persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
@@ -20,12 +21,13 @@ import { until } from "./until.ts";
 
 export const namespace = "default";
 
-/** The claim and the Runtime that most tests use. */
+/** The claim that most tests use. */
 export const claim = {
   metadata: { name: "artifacts", namespace },
   spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
 };
 
+/** A fixed pool. Prefer {@link defaultRuntime}, unless the test depends on the number of Pods. */
 export function bashRuntime(change: Partial<Runtime["spec"]> = {}, name = "bash"): New<Runtime> {
   return {
     metadata: { name, namespace },
@@ -37,6 +39,12 @@ export function bashRuntime(change: Partial<Runtime["spec"]> = {}, name = "bash"
       ...change,
     },
   };
+}
+
+/** The `bash` Runtime of `krt local up`, which autoscales, stores logs and saves workspaces. */
+export function defaultRuntime(change: Partial<Runtime["spec"]> = {}, name = "bash"): New<Runtime> {
+  const { metadata, spec } = runtimeOf("bash", namespace);
+  return { metadata: { ...metadata, name }, spec: { ...spec, ...change } };
 }
 
 export function bashRun(name: string, script: string, change: Partial<Run["spec"]> = {}): New<Run> {

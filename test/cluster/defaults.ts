@@ -1,0 +1,54 @@
+/** Provides the Runtime that a new installation gets, so that tests run with autoscaling, stored logs and saved workspaces. */
+
+import { parseAllDocuments } from "yaml";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import type { New } from "#api/meta.ts";
+import { bashRuntime } from "./platform.ts";
+import { apply, helm, type TestNamespace, testNamespace } from "./support.ts";
+import { claimOf, volumeFor } from "./volumes.ts";
+
+const chart = "charts/kruntimes-runtimes";
+
+/** The values that `scripts/install.sh` passes for a new release. */
+export const newReleaseValues = ["recommended", "autoscaling", "expiry"].flatMap((name) => [
+  "--values",
+  `${chart}/values-${name}.yaml`,
+]);
+
+/** A volume replaces the included store, which would cost each test another Pod. */
+export const volumeStore = { enabled: true, included: { enabled: false } };
+
+/** Creates a {@link testNamespace} with the claim that a {@link defaultRuntime} uses as its store. */
+export async function namespaceWithStore(purpose: string): Promise<TestNamespace> {
+  await using cleanup = new AsyncDisposableStack();
+  const namespace = await testNamespace(purpose);
+  const volume = await volumeFor(namespace.name, "artifacts");
+  cleanup.use(volume);
+  cleanup.use(namespace);
+  await apply([claimOf(namespace.name, "artifacts", volume)]);
+
+  const owned = cleanup.move();
+  return { name: namespace.name, [Symbol.asyncDispose]: () => owned.disposeAsync() };
+}
+
+let rendered: Promise<Runtime["spec"]> | undefined;
+
+async function renderSpec(): Promise<Runtime["spec"]> {
+  const args = ["template", "runtimes", chart, "--kube-version=1.32.0", ...newReleaseValues, "--values", "-"];
+  const manifests = await helm(args, { input: JSON.stringify({ artifacts: volumeStore }) });
+  const objects = parseAllDocuments(manifests).map((document) => document.toJS() as Runtime | null);
+  const runtime = objects.find((object) => object?.kind === "Runtime" && object.metadata.name === "bash");
+  if (!runtime) throw new Error(`${chart} has no Runtime "bash"`);
+  return runtime.spec;
+}
+
+/** Builds the chart's `bash` Runtime for a {@link namespaceWithStore}, with the test image and small requests. */
+export async function defaultRuntime(
+  namespace: string,
+  change: Partial<Runtime["spec"]> = {},
+  name = "bash",
+): Promise<New<Runtime>> {
+  rendered ??= renderSpec();
+  const { template: _, ...defaults } = await rendered;
+  return bashRuntime(namespace, { ...defaults, ...change }, name);
+}
