@@ -23,11 +23,13 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Requester } from "#kube/requester.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import type { ApiRequest } from "#kube/transport.ts";
+import type { ArtifactTarget } from "#stores/port.ts";
 import { inSlices } from "#system/in-slices.ts";
 import type { Clock } from "#system/ports.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 import type { Work } from "#util/work.ts";
 import { type ReviewedResource, reviewCreate, reviewGet, reviewUse } from "./access-review.ts";
+import { type ArtifactLosses, findArtifactLosses } from "./artifact-search.ts";
 
 /**
  * The objects that rules look up. Lookups go to the API server unless noted otherwise, because a cache may not have the
@@ -63,6 +65,8 @@ export interface Lookups {
   recentWorkspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
   /** Like `recentWorkspace`, but omits the spec and status, which may be large. */
   recentWorkflowRun(namespace: string, name: string): Promise<KubeObject | undefined>;
+  /** Searches the runs of a namespace, and its archive, for artifacts that have expired or were deleted. */
+  artifactLosses(namespace: string, targets: readonly ArtifactTarget[]): Promise<ArtifactLosses>;
   /** Runs long work in slices, so that other requests are not blocked. */
   inSlices<T>(work: Work<T>): Promise<T>;
   /** Checks whether a user has the `use` permission on a workspace. */
@@ -140,6 +144,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     snapshot: read(controllerRevisions),
     recentWorkspace: reusing(read(persistentWorkspaces, { query: fromWatchCache }), clock),
     recentWorkflowRun: reusing(read<KubeObject>(workflowRuns, { query: fromWatchCache, accept: metadataOnly }), clock),
+    artifactLosses: (namespace, targets) => findArtifactLosses({ client: client(), clock }, namespace, targets),
     inSlices: (work) => inSlices(work, clock),
     mayStart: (requester, namespace, resource = "workflowruns") =>
       reviewCreate(client().transport, requester, namespace, resource),

@@ -1,12 +1,15 @@
 /** Assembles admission from the checks of the core and the add-ons. */
 
 import type { Kind } from "#api/crd/kinds.ts";
+import type { Batch } from "#api/kinds/batch.ts";
+import type { Run } from "#api/kinds/run.ts";
 import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import { checkBatch, checkChunkOwner } from "./batch.ts";
 import { allOf, type Check, onCreate, type Review, type ReviewDeps } from "./check.ts";
 import { checkDedicatedWorkspace } from "./dedicated-workspace.ts";
 import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
 import { checkRetryArtifacts, checkRunArtifacts } from "./input-artifacts.ts";
+import { checkLostInputs, checkLostRetryInputs, checkLostWorkflowInputs } from "./lost-artifacts.ts";
 import { checkRestored } from "./restored.ts";
 import { checkReuse } from "./reuse.ts";
 import { checkRuntime } from "./run-runtime.ts";
@@ -22,16 +25,22 @@ import { checkWorkspace } from "./workspace-permission.ts";
 
 /** The kinds that need more than the rules in `api/validation/`. Immutable references are checked only on creation. */
 const checks: Partial<Record<Kind, Check<never>>> = {
-  Run: onCreate(checkWorkspace, checkSnapshot, checkRuntime, checkNameClash),
+  Run: onCreate<Run>(checkWorkspace, checkSnapshot, checkRuntime, checkNameClash, checkLostInputs),
   Runtime: checkStoreChange,
   Function: checkFunction,
-  Batch: onCreate(checkBatch),
+  Batch: onCreate<Batch>(checkBatch, checkLostInputs),
   PersistentWorkspace: (request: Review<never>, deps) =>
     (request.operation === "UPDATE" ? checkSave : onCreate(checkDedicatedWorkspace, checkRestore))(request, deps),
   Workflow: allOf(checkWorkflowSource, checkWorkflow),
   Action: checkAction,
-  WorkflowRun: onCreate(checkReuse, checkRunArtifacts, checkSubmittedSources, checkWorkflowRun),
-  WorkflowAction: onCreate(checkRetryArtifacts, checkWorkflowAction),
+  WorkflowRun: onCreate(
+    checkReuse,
+    checkRunArtifacts,
+    checkLostWorkflowInputs,
+    checkSubmittedSources,
+    checkWorkflowRun,
+  ),
+  WorkflowAction: onCreate(checkRetryArtifacts, checkLostRetryInputs, checkWorkflowAction),
 };
 
 /** Decides a request. The object itself is validated first, because an invalid object needs no lookups. */

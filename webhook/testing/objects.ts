@@ -81,6 +81,7 @@ export const lookups = (overrides: Partial<Lookups>): Lookups => ({
   snapshot: unexpected("a ControllerRevision"),
   recentWorkspace: overrides.workspace ?? unexpected("a workspace"),
   recentWorkflowRun: overrides.workflowRun ?? unexpected("a WorkflowRun"),
+  artifactLosses: async () => ({ losses: [], isComplete: true }),
   inSlices: async (work) => finish(work),
   mayStart: unexpected("a review"),
   run: unexpected("a Run"),

@@ -6,6 +6,13 @@
 - apiGroups: [kruntimes.io]
   resources: [workflows]
   verbs: [list]
+# To reject an input artifact that has expired or was deleted. A reference has only the UID of its Run.
+- apiGroups: [kruntimes.io]
+  resources: [runs, workflowruns]
+  verbs: [list]
+- apiGroups: [archive.kruntimes.io]
+  resources: [referencereviews]
+  verbs: [create]
 # To check the inputs of a Retry of an archived run, and to copy them to a run that reuses it.
 - apiGroups: [archive.kruntimes.io]
   resources: [archivedworkflowruns/record]
