@@ -11,20 +11,24 @@ import { jsonEqual } from "#util/json.ts";
 /** Returns a page with its records, or undefined if the page was deleted or replaced. */
 export async function loadReplicaPage(
   client: Client,
-  { metadata: { namespace, uid } }: FunctionResource,
+  { metadata: { namespace, uid } }: { readonly metadata: Pick<FunctionResource["metadata"], "namespace" | "uid"> },
   name: string,
   signal?: AbortSignal,
-): Promise<{ readonly stored: ControllerRevision; readonly replicas: PastReplica[] } | undefined> {
+): Promise<
+  { readonly stored: ControllerRevision; readonly text: string; readonly replicas: PastReplica[] } | undefined
+> {
   const stored = await ignoreNotFound(client.of(controllerRevisions).get({ namespace, name }, signal));
   const text = stored?.data?.replicas;
   if (stored === undefined || typeof text !== "string" || replicaPageName(uid, text) !== name) return undefined;
-  return { stored, replicas: JSON.parse(text) };
+  return { stored, text, replicas: JSON.parse(text) };
 }
 
 interface LoadOptions {
   readonly signal?: AbortSignal | undefined;
   /** Selects the pages to load. Default: all. */
   readonly only?: (page: ReplicaPage) => boolean;
+  /** Returns the records of a page. Default: reads its ControllerRevision. */
+  readonly readPage?: (name: string) => Promise<PastReplica[] | undefined>;
 }
 
 /** Returns the records, in the order in which the replicas were deleted. */
@@ -34,10 +38,11 @@ export async function loadPastReplicas(
   options: LoadOptions = {},
 ): Promise<PastReplica[]> {
   const { signal, only = () => true } = options;
+  const readPage = options.readPage ?? (async (name) => (await loadReplicaPage(client, owner, name, signal))?.replicas);
   const replicas: PastReplica[] = [];
   for (const { name } of owner.status?.pastReplicas?.filter(only) ?? []) {
-    const page = await loadReplicaPage(client, owner, name, signal);
-    replicas.push(...(page?.replicas ?? []));
+    const page = await readPage(name);
+    replicas.push(...(page ?? []));
     if (page !== undefined) continue;
     // The controller replaces the last page to add a record, so a missing page does not prove that its records are lost.
     const current = await reread(client, owner, signal);

@@ -23,6 +23,10 @@ export interface PastReplica {
 export const replicaPageName = (functionUid: string, replicas: string): string =>
   `replicas-${sha256(`${functionUid}\n${replicas}`).slice(0, 32)}`;
 
+/** The path at which an agent serves a page to the run-extension-api. */
+export const agentReplicaPagePath = (functionUid: string, name: string): string =>
+  `/functions/${functionUid}/pages/${name}`;
+
 export const hasEmptyLog = ({ status }: Run): boolean => status?.usage?.logRecords === 0;
 
 /** Returns the record of a finished replica, or undefined if the replica has no log. */

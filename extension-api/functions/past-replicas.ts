@@ -9,19 +9,23 @@ import { loadPastReplicas } from "#kube/past-replicas.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { LogUnavailableError, type Runs } from "../logs/ports.ts";
+import { LogUnavailableError, NoAgentError, type Runs } from "../logs/ports.ts";
+import type { StoreAgentDeps } from "../store-agents.ts";
+import { type ReadPage, replicaPages } from "./replica-pages.ts";
 
 /** The name of a replica starts with at most 40 characters of its Function's name. */
 const replicaForm = /^(.{1,40})-[0-9a-z]{8}-\d+$/;
 
 /** Returns Runs in which a deleted replica still exists, as a finished Run. */
-export function withPastReplicas(runs: Runs, client: Client): Runs {
+export function withPastReplicas(runs: Runs, deps: StoreAgentDeps): Runs {
+  const readPage = replicaPages(deps);
   return {
     ...runs,
     get: (namespace, name, signal) =>
       runs.get(namespace, name, signal).catch(async (error: unknown) => {
         if (!isNotFound(error)) throw error;
-        const past = await findPastReplica(client, namespace, name, signal).catch((cause: unknown) => {
+        const past = await findPastReplica(deps.client, readPage, namespace, name, signal).catch((cause: unknown) => {
+          if (cause instanceof NoAgentError) throw cause;
           throw new LogUnavailableError(`could not look up Run ${name}: ${errorMessage(cause)}`, { cause });
         });
         return past ?? Promise.reject(error);
@@ -31,6 +35,7 @@ export function withPastReplicas(runs: Runs, client: Client): Runs {
 
 async function findPastReplica(
   client: Client,
+  readPage: ReadPage,
   namespace: string,
   name: string,
   signal: AbortSignal,
@@ -48,6 +53,7 @@ async function findPastReplica(
 
   const records = await loadPastReplicas(client, owner, {
     signal,
+    readPage: (page) => readPage(owner, page, signal),
     only: ({ minIndex, maxIndex }) => minIndex <= index && index <= maxIndex,
   });
   const record = records.find((past) => past.name === name);

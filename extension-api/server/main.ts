@@ -56,7 +56,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const archive = await archiveFromEnv(process.env);
   const reader = archive && new ArchiveReader(archive, { client, ...ports }, installation);
   const clientWithArchive = reader === undefined ? client : withArchive(client, reader.get);
-  const runs = withPastReplicas(clusterRuns({ client: clientWithArchive, ...ports }), client);
+  const runs = withPastReplicas(clusterRuns({ client: clientWithArchive, ...ports }), { client, clock, link });
   const service = createLogService({ clock, runs, logs, ...(kept && { kept }) });
   const probes = await component.serveProbes({
     notReady: () =>

@@ -25,7 +25,7 @@ export function localLogs(
     [logsRoot]: createLogRoute(
       createLogService({
         clock: deps.clock,
-        runs: withPastReplicas(watchedRuns(deps), deps.client),
+        runs: withPastReplicas(watchedRuns(deps), deps),
         logs,
         kept: keptLogs(deps),
       }),

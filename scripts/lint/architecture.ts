@@ -217,6 +217,7 @@ export const adapters: readonly string[] = [
   "runtime/agent/services/pod-key.ts",
   "runtime/logs/spool.ts",
   "runtime/agent/logs/kept-log-route.ts",
+  "runtime/agent/logs/replica-page-route.ts",
   "lib/serving/functions/forward-response.ts",
   "lib/serving/access/credentials.ts",
   "runtime/agent/attempts/one-run.ts",

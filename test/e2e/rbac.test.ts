@@ -111,10 +111,9 @@ const table: Record<string, Permissions> = {
   },
   webhook: {
     everywhere: [
-      ...["runs", "runtimes", "functions", "persistentworkspaces", "workflowruns", "actions"].map(
-        (plural) => `${plural}.kruntimes.io [get]`,
-      ),
-      "workflows.kruntimes.io [get list]",
+      ...["runtimes", "functions", "persistentworkspaces", "actions"].map((plural) => `${plural}.kruntimes.io [get]`),
+      ...["runs", "workflowruns", "workflows"].map((plural) => `${plural}.kruntimes.io [get list]`),
+      "referencereviews.archive.kruntimes.io [create]",
       "archivedworkflowruns.archive.kruntimes.io/record [get]",
       "sessionsnapshots.kruntimes.io [get]",
       "controllerrevisions.apps [get]",
@@ -129,7 +128,6 @@ const table: Record<string, Permissions> = {
       `functions.kruntimes.io ${read}`,
       "runtimes.kruntimes.io [get list patch]",
       "batches.kruntimes.io [get watch]",
-      "controllerrevisions.apps [get]",
       "pods [get list]",
       "pods/log [get]",
       "leases.coordination.k8s.io [get]",

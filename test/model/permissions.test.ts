@@ -2,7 +2,6 @@
 
 import { expect, test } from "vitest";
 import { tlsLink } from "#agent-link/links.ts";
-import type { FunctionResource } from "#api/kinds/function.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { ArchiveReader } from "#extension-api/archive/reader.ts";
@@ -18,7 +17,6 @@ import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { createLeaseElection } from "#kube/lease.ts";
-import { loadReplicaPage } from "#kube/past-replicas.ts";
 import { pathOf } from "#kube/resource.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";
 import type { Transport } from "#kube/transport.ts";
@@ -82,9 +80,11 @@ const sorted = (permissions: Iterable<string>) => [...new Set(permissions)].sort
 
 test("the webhook has exactly the permissions that its code needs", async () => {
   const { usedPermissions, deps } = arrange();
-  const { inSlices: _, mayUse, mayStart, mayGet, workflowPage, ...reads } = liveLookups(() => deps.client, clock);
+  const lookups = liveLookups(() => deps.client, clock);
+  const { inSlices: _, mayUse, mayStart, mayGet, workflowPage, artifactLosses, ...reads } = lookups;
   for (const read of Object.values(reads)) expect(await read(namespace, "a")).toBeUndefined();
   await workflowPage(namespace);
+  await artifactLosses(namespace, [{ runUid: "u", name: "a" }]).catch(() => {});
   await mayStart({ username: "ann", groups: [] }, namespace).catch(() => {});
   await mayGet({ username: "ann", groups: [] }, namespace, { group: "g", plural: "things" }, "a").catch(() => {});
   await mayUse({ username: "ann", groups: [] }, namespace, "a").catch(() => {}); // the response is not meaningful
@@ -141,7 +141,6 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   usedPermissions.delete("create batches.kruntimes.io");
   await expect(relayResults({ ...deps, link }, batch.metadata, { wait: "true" })).rejects.toThrow("not found");
   await route(deps, usedPermissions);
-  await loadReplicaPage(deps.client, { metadata: { namespace, uid: "u" } } as FunctionResource, "a");
   const upload = { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 };
   await expect(relayUpload({ ...deps, link }, { namespace, name: "r" }, upload)).rejects.toThrow("not found");
   const archive = sqliteArchive(":memory:");

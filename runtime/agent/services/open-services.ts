@@ -2,6 +2,7 @@ import { keepEndpointPublished } from "#agent-link/agent-lease.ts";
 import { callerKeys } from "#agent-link/caller-keys.ts";
 import type { JobFiles } from "#api/batches/results-api.ts";
 import type { RunEndpoint } from "#api/kinds/run.ts";
+import { loadReplicaPage } from "#kube/past-replicas.ts";
 import { requireAvailableFiles } from "../artifacts/job-files.ts";
 import type { AgentDeps } from "../deps.ts";
 import type { AgentFlags } from "../flags.ts";
@@ -14,16 +15,20 @@ export function openServices(
   deps: ServicePortDeps & Pick<AgentDeps, "client" | "random">,
 ): Promise<RunEndpoint> | undefined {
   if (address === undefined) return undefined;
-  const requireFiles = (files: JobFiles) => requireAvailableFiles(deps, self.namespace, files);
+  const { namespace } = self;
+  const requireFiles = (files: JobFiles) => requireAvailableFiles(deps, namespace, files);
+  const readReplicaPage = async (uid: string, name: string) =>
+    (await loadReplicaPage(deps.client, { metadata: { namespace, uid } }, name))?.text;
+  const portDeps = { ...deps, requireFiles, readReplicaPage };
   if ("socket" in address)
-    return serveServices(address, { ...deps, requireFiles, reservedPorts }).then(({ endpoint }) => endpoint);
+    return serveServices(address, { ...portDeps, reservedPorts }).then(({ endpoint }) => endpoint);
   if (installation === undefined || host === undefined) return undefined;
   const { client, clock, random, logger } = deps;
   return podKey(clock, random).then(async (pair) => {
     const identify = callerKeys({ client, clock, installation });
-    const { endpoint } = await serveServices({ ...address, host, pair, identify }, { ...deps, requireFiles });
+    const { endpoint } = await serveServices({ ...address, host, pair, identify }, portDeps);
     if (deps.keeper === undefined && deps.store === undefined) return endpoint;
-    const pod = { namespace: self.namespace, name: self.pod, uid: self.podUid };
+    const pod = { namespace, name: self.pod, uid: self.podUid };
     void keepEndpointPublished({ client, clock, logger }, pod, endpoint);
     return endpoint;
   });

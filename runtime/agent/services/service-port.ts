@@ -32,6 +32,7 @@ import { functionOf } from "../functions/create.ts";
 import { listen } from "../listen.ts";
 import { serveKeptLog } from "../logs/kept-log-route.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
+import { type ReadReplicaPage, serveReplicaPage } from "../logs/replica-page-route.ts";
 import { PortTunnels } from "../ports/port-tunnels.ts";
 import type { Service } from "./service.ts";
 import { type StoreRoute, serveStoreRequest } from "./store-route.ts";
@@ -72,6 +73,7 @@ export interface ServicePortDeps {
   readonly store?: ArtifactStore | undefined;
   /** Rejects if the files of a batch job must no longer be served. */
   readonly requireFiles?: (files: JobFiles) => Promise<void>;
+  readonly readReplicaPage?: ReadReplicaPage;
   readonly maxConnections?: number;
   /** Ports that sessions must not expose, in addition to the agent's own. */
   readonly reservedPorts?: readonly number[];
@@ -116,20 +118,18 @@ function guardedServer(
 
 /** Serves sessions and functions to both callers, and stored logs, uploads and results to the run-extension-api. */
 export async function serveServices(address: ServiceAddress, deps: ServicePortDeps): Promise<ServicePort> {
-  const { find, keeper, store, maxConnections = defaultMaxConnections } = deps;
+  const { find, keeper, store, readReplicaPage, maxConnections = defaultMaxConnections } = deps;
   const { server, isFrom } = guardedServer(address, deps.logger);
   const storeRoutes = storeRoutesOf(deps);
   const protect = "socket" in address ? () => {} : evictUnprotected(server);
   server.on("request", async (request, response) => {
     if (await isFrom(request, ...callerNames)) protect(response);
     if ((await isFrom(request, ...callerNames)) && serveCall(request, response, (uid) => functionOf(find(uid)))) return;
-    if (keeper && (await isFrom(request, "run-extension-api")) && serveKeptLog(request, response, keeper)) return;
-    if (
-      store &&
-      (await isFrom(request, "run-extension-api")) &&
-      serveStoreRequest(storeRoutes, request, response, store, deps.clock)
-    )
-      return;
+    if (await isFrom(request, "run-extension-api")) {
+      if (keeper && serveKeptLog(request, response, keeper)) return;
+      if (readReplicaPage && serveReplicaPage(request, response, readReplicaPage)) return;
+      if (store && serveStoreRequest(storeRoutes, request, response, store, deps.clock)) return;
+    }
     response.writeHead(403, { "content-type": "application/json" });
     response.end(
       JSON.stringify(failure(403, "Forbidden", "this caller is not allowed to make this request to the agent")),

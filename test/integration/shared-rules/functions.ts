@@ -157,7 +157,7 @@ def handle(event): return 1`;
     await f.runtime("python");
     await deployOk(f, "pay", returning("the receipt"));
     await call(f, "pay");
-    await scaleToZero(f, "pay");
+    await cycle(f, "pay");
     await f.removePods("python");
     f.expect(await f.krtOk("logs function/pay")).toContain("serving the receipt");
   },

@@ -15,6 +15,7 @@ rules:
     resources: [workflowruns, sessionsnapshots]
     verbs: [get, list]
   # A large WorkflowRun keeps its references to artifacts in ControllerRevisions. Snapshots refer to sources.
+  # Agents also read the records of deleted Function replicas for the run-extension-api.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]

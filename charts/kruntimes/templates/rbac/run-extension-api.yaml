@@ -25,10 +25,6 @@
 - apiGroups: [kruntimes.io]
   resources: [functions]
   verbs: [get, list, watch]
-# To find the logs of the replicas that a Function has deleted.
-- apiGroups: [apps]
-  resources: [controllerrevisions]
-  verbs: [get]
 # To check that a caller has the verb call on a Run, or the verb create on runs/session.
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]

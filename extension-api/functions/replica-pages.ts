@@ -1,0 +1,116 @@
+/**
+ * Reads the pages of a Function's deleted replicas through an agent. The pages are ControllerRevisions, and RBAC could
+ * not keep this service from reading all the others in the cluster.
+ */
+
+import { agentReplicaPagePath, type PastReplica, replicaPageName } from "#api/functions/past-replicas.ts";
+import type { FunctionResource } from "#api/kinds/function.ts";
+import { labels } from "#api/labels.ts";
+import { runtimes } from "#api/resources.ts";
+import { logBudgetOf } from "#api/runtimes/spec.ts";
+import { readAll } from "#files/bytes.ts";
+import { type Pod, pods } from "#kube/builtin.ts";
+import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
+import { getOver } from "#sdk/artifacts/http-over.ts";
+import { BoundedMap } from "#util/bounded-map.ts";
+import { errorMessage } from "#util/error-message.ts";
+import { LogUnavailableError, NoAgentError } from "../logs/ports.ts";
+import type { StoreAgentDeps } from "../store-agents.ts";
+import { describeWait, isLongReady, requestTemporaryPod } from "../temporary-pod.ts";
+
+/** The number of agents to try for one page, and how long each has to respond, in milliseconds. */
+const maxAgents = 3;
+const responseTimeoutMs = 10_000;
+
+/** The agents of 0.5.0 do not serve pages. */
+class OldAgentError extends Error {}
+
+/** Returns the records of a page, or undefined if it was deleted or no log can be left. @throws LogUnavailableError */
+export type ReadPage = (
+  owner: FunctionResource,
+  name: string,
+  signal: AbortSignal,
+) => Promise<PastReplica[] | undefined>;
+
+export function replicaPages(deps: StoreAgentDeps): ReadPage {
+  // Clients read the logs of many replicas in a row, and a page never changes.
+  const recent = new BoundedMap<string, PastReplica[]>(16);
+  return async (owner, name, signal) => {
+    const key = `${owner.metadata.uid}/${name}`;
+    const replicas = recent.get(key) ?? (await askAgents(deps, owner, name, signal));
+    if (replicas !== undefined) recent.set(key, replicas);
+    return replicas;
+  };
+}
+
+async function askAgents(
+  deps: StoreAgentDeps,
+  owner: FunctionResource,
+  name: string,
+  signal: AbortSignal,
+): Promise<PastReplica[] | undefined> {
+  const { namespace } = owner.metadata;
+  const labelSelector = `${labels.runtime},!${labels.isolation}`;
+  // The API server's cache is recent enough, because several agents are tried and clients retry.
+  const { items } = await deps.client.of(pods).list({ namespace, labelSelector, resourceVersion: "0", signal });
+  // During an upgrade, only the newest Pods serve pages.
+  const createdAt = ({ metadata }: Pod) => metadata.creationTimestamp ?? "";
+  const agents = agentsAmong(items).toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)));
+
+  let failure: LogUnavailableError | undefined;
+  let mayBeStarting = true;
+  for (const pod of agents.slice(0, maxAgents)) {
+    try {
+      return await fetchPage(deps, pod, owner, name, signal);
+    } catch (error) {
+      failure = new LogUnavailableError(`Pod ${pod.metadata.name} could not look it up: ${errorMessage(error)}`);
+      // Waiting does not help if an agent that started long ago is unreachable, for example behind a NetworkPolicy.
+      if (!(error instanceof OldAgentError) && isLongReady(pod, deps.clock.now())) mayBeStarting = false;
+    }
+  }
+
+  const wait = mayBeStarting ? await startAgent(deps, owner, signal) : undefined;
+  if (wait ?? failure) throw wait ?? failure;
+  return undefined;
+}
+
+/** Requests a temporary Pod, and returns the error that makes clients wait. Without a store, no log outlives its Pod. */
+async function startAgent(
+  deps: StoreAgentDeps,
+  { metadata: { namespace }, spec }: FunctionResource,
+  signal: AbortSignal,
+): Promise<NoAgentError | undefined> {
+  const { items } = await deps.client.of(runtimes).list({ namespace, signal });
+  const storing = items.filter(({ metadata, spec }) => !metadata.deletionTimestamp && logBudgetOf(spec) > 0);
+  // The same Pod can then read the log.
+  const runtime = storing.find(({ metadata }) => metadata.name === spec.template.spec.runtime) ?? storing[0];
+  if (runtime === undefined) return undefined;
+
+  await requestTemporaryPod(deps, runtime);
+  const message = `the log of a deleted replica is temporarily unavailable: ${describeWait(runtime)}`;
+  return new NoAgentError(runtime.metadata.name, message);
+}
+
+async function fetchPage(
+  { link, clock }: StoreAgentDeps,
+  { metadata, status }: Pod,
+  { metadata: { namespace = "", uid } }: FunctionResource,
+  name: string,
+  signal: AbortSignal,
+): Promise<PastReplica[] | undefined> {
+  const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
+  const cancel = clock.after(responseTimeoutMs, () => connection.destroy(new Error("the agent did not respond")));
+  try {
+    const { code, body } = await getOver(connection, agentReplicaPagePath(uid, name), {}, signal);
+    const text = (await readAll(body)).toString();
+    if (code === 404) return undefined;
+    if (code === 403) throw new OldAgentError("its agent is from an earlier release");
+    if (code !== 200) throw new Error(text.slice(0, 500));
+    // The records select the log that a user receives, so an agent must not be able to invent them.
+    if (replicaPageName(uid, text) !== name) throw new Error("the agent returned a different page");
+    return JSON.parse(text);
+  } finally {
+    cancel();
+    connection.destroy();
+  }
+}
