@@ -13,14 +13,17 @@ interface Subresource {
   readonly verbs?: readonly string[];
 }
 
+interface Parent {
+  readonly kind: string;
+  readonly plural: string;
+}
+
 /** Defines a group with subresources of one kind, and its discovery document. */
-function groupOf(
-  name: string,
-  version: string,
-  { kind: parent, plural }: { readonly kind: string; readonly plural: string },
-  ...subresources: readonly Subresource[]
-) {
-  return groupWith(name, version, [
+const groupOf = (name: string, version: string, parent: Parent, ...subresources: readonly Subresource[]) =>
+  groupWith(name, version, resourcesOf(parent, ...subresources));
+
+function resourcesOf({ kind: parent, plural }: Parent, ...subresources: readonly Subresource[]): Resource[] {
+  return [
     // List the parent without verbs. With any verb, `kubectl get runs` would query this server. Without the entry,
     // `auth can-i` would not recognize the subresource.
     { name: plural, singularName: "", namespaced: true, kind: parent, verbs: [] },
@@ -31,7 +34,7 @@ function groupOf(
       kind,
       verbs,
     })),
-  ]);
+  ];
 }
 
 interface Resource {
@@ -69,7 +72,10 @@ export const groups = {
     kind: "RuntimeUpload",
     verbs: ["create"],
   }),
-  results: groupOf(resultsGroup, resultsVersion, batches, { subresource: "results", kind: "BatchResults" }),
+  results: groupWith(resultsGroup, resultsVersion, [
+    ...resourcesOf(batches, { subresource: "results", kind: "BatchResults" }),
+    ...resourcesOf(runtimes, { subresource: "reader", kind: "RuntimeReader" }),
+  ]),
   archive: groupWith(archiveGroup, archiveVersion, [
     ...archivable.map(archivedResource).map(({ kind, plural }) => ({
       name: plural,

@@ -59,7 +59,14 @@ test("both forms of discovery list runs without verbs, and the get verb on its l
       },
       {
         metadata: { name: "results.kruntimes.io" },
-        versions: [{ resources: [{ resource: "batches", verbs: [], subresources: [{ subresource: "results" }] }] }],
+        versions: [
+          {
+            resources: [
+              { resource: "batches", verbs: [], subresources: [{ subresource: "results" }] },
+              { resource: "runtimes", verbs: [], subresources: [{ subresource: "reader" }] },
+            ],
+          },
+        ],
       },
       {
         metadata: { name: "archive.kruntimes.io" },

@@ -19,7 +19,7 @@ import { keptLogs } from "../kept-logs/kept-logs.ts";
 import { createLogService } from "../logs/service.ts";
 import { clusterRuns } from "../pod-logs/cluster-runs.ts";
 import { podLogs } from "../pod-logs/pod-logs.ts";
-import { addResultsRoute } from "../results/routes.ts";
+import { addResultsRoutes } from "../results/routes.ts";
 import { addUploadRoutes } from "../uploads/routes.ts";
 import { Counters, streamMetrics } from "./exposition.ts";
 import { parseFlags } from "./flags.ts";
@@ -98,7 +98,7 @@ export async function main(args: readonly string[]): Promise<void> {
         }),
       );
       addUploadRoutes(app, { client, clock, link });
-      addResultsRoute(app, { client: clientWithArchive, clock, link });
+      addResultsRoutes(app, { client: clientWithArchive, clock, link });
       addArchiveRoutes(app, reader, clock);
       const documents = { ...groups.uploads.discovery, ...groups.results.discovery };
       for (const [path, document] of Object.entries(documents)) app.get(path, () => document);

@@ -15,8 +15,8 @@ export const newReleaseValues = ["recommended", "autoscaling", "expiry"].flatMap
   `${chart}/values-${name}.yaml`,
 ]);
 
-/** A volume replaces the included store, which would cost each test another Pod. */
-export const volumeStore = { enabled: true, included: { enabled: false } };
+/** Tests provide a volume or a bucket, because the included store would cost each of them another Pod. */
+export const providedStore = { enabled: true, included: { enabled: false } };
 
 /** Creates a {@link testNamespace} with the claim that a {@link defaultRuntime} uses as its store. */
 export async function namespaceWithStore(purpose: string): Promise<TestNamespace> {
@@ -35,7 +35,7 @@ let rendered: Promise<Runtime["spec"]> | undefined;
 
 async function renderSpec(): Promise<Runtime["spec"]> {
   const args = ["template", "runtimes", chart, "--kube-version=1.32.0", ...newReleaseValues, "--values", "-"];
-  const manifests = await helm(args, { input: JSON.stringify({ artifacts: volumeStore }) });
+  const manifests = await helm(args, { input: JSON.stringify({ artifacts: providedStore }) });
   const objects = parseAllDocuments(manifests).map((document) => document.toJS() as Runtime | null);
   const runtime = objects.find((object) => object?.kind === "Runtime" && object.metadata.name === "bash");
   if (!runtime) throw new Error(`${chart} has no Runtime "bash"`);

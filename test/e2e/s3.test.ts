@@ -1,8 +1,10 @@
 /** Uses a bucket on this machine as the store. Pods of an external cluster may not be able to reach it. */
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
+import { annotations } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { pods, secrets } from "#kube/builtin.ts";
+import { newReleaseValues, providedStore } from "#test/cluster/defaults.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import { bashRun, finished, installPlatform, podsOf, readyPods } from "#test/cluster/platform.ts";
 import {
@@ -36,12 +38,11 @@ test.runIf(ownCluster)(
       resources: { requests: { cpu: "10m" } },
     };
     const values = {
-      artifacts: { enabled: true, s3: bucketStore(server.endpoint).s3 },
-      runtimes: { bash, python: { enabled: false } },
+      artifacts: { ...providedStore, s3: bucketStore(server.endpoint).s3 },
+      runtimes: { bash, python: { enabled: false }, node: { enabled: false } },
     };
-    await helm(["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace, "--values", "-"], {
-      input: JSON.stringify(values),
-    });
+    const install = ["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace, ...newReleaseValues];
+    await helm([...install, "--values", "-"], { input: JSON.stringify(values) });
     await readyPods(client, namespace, "bash", 1);
 
     await apply(await readFile("examples/data-sharing/workflow.yaml", "utf8"), namespace);
@@ -74,17 +75,29 @@ test.runIf(ownCluster)(
     const rules = [
       onRuns("get"),
       { apiGroups: ["logs.kruntimes.io"], resources: ["runs/log"], verbs: ["get"] },
-      { apiGroups: ["kruntimes.io"], resources: ["runtimes"], verbs: ["list", "patch"] },
-      { apiGroups: [""], resources: ["pods", "pods/portforward"], verbs: ["list", "watch", "get", "create"] },
+      { apiGroups: ["kruntimes.io"], resources: ["runtimes"], verbs: ["list"] },
+      { apiGroups: ["results.kruntimes.io"], resources: ["runtimes/reader"], verbs: ["get"] },
+      { apiGroups: [""], resources: ["pods"], verbs: ["list"] },
+      { apiGroups: [""], resources: ["pods/portforward"], verbs: ["get", "create"] },
     ];
     await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace, "ann", rules) }));
     expect(await krt.run(["logs", "-n", namespace, "look"])).toMatchObject({ code: 0, stdout: "searched\n" });
-    await client.of(runtimes).patch({ namespace, name: "bash" }, { spec: { replicas: 0 } });
+
+    // Reading the log may have requested a temporary Pod.
+    const metadata = { annotations: { [annotations.readUntil]: null } };
+    const spec = { replicas: 0, autoscaling: { idleTimeout: "1s" } };
+    await client.of(runtimes).patch({ namespace, name: "bash" }, { metadata, spec });
     await expect.poll(() => podsOf(client, namespace, "bash"), { timeout: 60_000 }).toEqual([]);
     const file = `${krt.kubeconfig}.a`;
     const { code, stderr } = await krt.run(["artifact", "download", "-n", namespace, "look", "a", "--to", file]);
     expect(code, stderr).toBe(0);
     expect(await readFile(file, "utf8")).toBe("searched\n");
+
+    const deletion = { annotations: { [annotations.artifactsDeleted]: status?.completionTime } };
+    await client.of(runs).patch({ namespace, name: "look" }, { metadata: deletion });
+    const artifactInputs = (status?.artifactRefs ?? []).map((ref) => ({ ref, path: "in" }));
+    const late = client.of(runs).create(bashRun(namespace, "late", "cat in", { artifactInputs }));
+    await expect(late).rejects.toThrow('artifact "a" was deleted by a user');
   },
   300_000,
 );

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
-import { newReleaseValues, volumeStore } from "#test/cluster/defaults.ts";
+import { newReleaseValues, providedStore } from "#test/cluster/defaults.ts";
 import { installPlatform } from "#test/cluster/platform.ts";
 import { adminClient, apply, helm, image, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 import { volumeFor } from "#test/cluster/volumes.ts";
@@ -25,7 +25,7 @@ test.each(Object.entries(volumes))(
     await using volume = await volumeFor(namespace.name, "artifacts", { mode });
     const [repository, tag] = image("kruntimes-bash").split(/:(?=[^/:]*$)/);
     const values = {
-      artifacts: { ...volumeStore, size: "1Gi", storageClassName: volume.storageClassName ?? "", chown },
+      artifacts: { ...providedStore, size: "1Gi", storageClassName: volume.storageClassName ?? "", chown },
       runtimes: {
         bash: {
           image: { repository, tag, pullPolicy: "IfNotPresent" },

@@ -2,16 +2,16 @@
 
 import json
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Thread
 
 import httpx
 import pytest
 
-from kruntimes import Cluster, StatusError, sync_logs
+from kruntimes import Cluster, StatusError, sync_logs, sync_readers
 from kruntimes.endpoints import Endpoints, Server
-from kruntimes.errors import NoAgentError
+from kruntimes.errors import ArtifactNotReadableError, NoAgentError
 from kruntimes.functions import ApiServerFunctions
 from kruntimes.models import LogLine
 from kruntimes.requests import Request
@@ -35,7 +35,7 @@ def serving(*responses: Response) -> Iterator[tuple[Cluster, list[str]]]:
             if "stays-open" in headers:
                 self.rfile.read()
 
-        do_POST = do_GET
+        do_POST = do_PATCH = do_GET
 
     with HTTPServer(("127.0.0.1", 0), Handler) as http:
         Thread(target=http.serve_forever, args=[0.01]).start()
@@ -131,3 +131,11 @@ def test_a_silent_log_is_reopened_at_its_cursor(monkeypatch: pytest.MonkeyPatch)
 def test_a_log_that_is_rejected_or_unavailable_is_an_error(response: Response) -> None:
     with serving(response) as (cluster, _), pytest.raises(StatusError):
         list(cluster.logs("a"))
+
+
+@pytest.mark.parametrize("codes", [[200], [404, 200], [403, 403]])
+def test_a_download_patches_the_runtime_only_if_the_server_starts_no_pod(codes: list[int]) -> None:
+    with serving(*((code, {}, "{}") for code in codes)) as (cluster, paths):
+        with pytest.raises(ArtifactNotReadableError, match="runtimes/reader") if codes[-1] == 403 else nullcontext():
+            sync_readers._start_reader(cluster._api, "bash", "no Pod")
+    assert [path.rpartition("/runtimes/")[2] for path in paths] == ["bash/reader", "bash"][: len(codes)]

@@ -1,4 +1,5 @@
 import { storeLocations } from "#api/artifacts/store-location.ts";
+import { readerPath, resultsGroup } from "#api/batches/results-api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -7,9 +8,9 @@ import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";
-import { isForbidden } from "#kube/transport.ts";
+import { isForbidden, StatusError } from "#kube/transport.ts";
 import { storeDescriptors, storeOfPod } from "#stores/descriptors.ts";
-import type { Clock } from "#system/ports.ts";
+import { type Clock, sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 
 /** The Pods that can read an artifact, or the reason why none can. */
@@ -27,6 +28,7 @@ export type Readers =
  */
 const readerMs = 600_000;
 const readerStartMs = 120_000;
+const pollMs = 500;
 
 /**
  * Returns the Pods whose agents can read an artifact's store: the Pods of the Runtime that stored it, and of every
@@ -52,37 +54,57 @@ export async function readersOf(
   }
   const selection = { namespace, labelSelector: `${labels.runtime} in (${candidates.join(",")}),!${labels.isolation}` };
   // During a rollout, some Pods still have the Runtime's previous store.
-  const readersAmong = (podList: readonly Pod[]) =>
-    agentsAmong(podList).filter((pod) => storeContains(storeOfPod(pod), ref));
-  const runningReaders = readersAmong((await listAll(client.of(pods), { ...selection, signal })).items);
+  const listReaders = async () => {
+    const { items } = await listAll(client.of(pods), { ...selection, signal });
+    return agentsAmong(items).filter((pod) => storeContains(storeOfPod(pod), ref));
+  };
+  const runningReaders = await listReaders();
   const namesOf = (podList: readonly Pod[]) => podList.map(({ metadata }) => metadata.name);
   if (runningReaders.some(isOrdinary)) return { pods: namesOf(runningReaders.filter(isOrdinary)) };
   if (runningReaders.length > 0 && !skipSandboxed) return { pods: namesOf(runningReaders), mayBeSandboxed: true };
 
   const none = `no Pod of Runtime ${candidates.join(" or ")} ${runningReaders.length > 0 ? "supports port forwarding" : "is ready"}`;
-  const timeoutAbort = new AbortController();
-  const cancel = clock.after(readerStartMs, () => timeoutAbort.abort());
-  try {
-    const readerAnnotations = { [annotations.readUntil]: timestamp(clock.now() + readerMs) };
-    await client.of(runtimes).patch({ namespace, name }, { metadata: { annotations: readerAnnotations } });
-    const until = signal === undefined ? timeoutAbort.signal : AbortSignal.any([signal, timeoutAbort.signal]);
-    for await (const event of await client.of(pods).watch({ ...selection, signal: until })) {
-      if (event.type !== "ADDED" && event.type !== "MODIFIED") continue;
-      if (readersAmong([event.object]).some(isOrdinary)) return { pods: [event.object.metadata.name] };
-    }
-  } catch (error) {
-    if (isForbidden(error))
-      return {
-        problem: `${none}, and starting a temporary Pod for the download requires permission to patch runtimes and watch pods`,
-      };
-    if (!timeoutAbort.signal.aborted) throw error;
-  } finally {
-    cancel();
+  if (!(await requestReader({ client, clock }, { namespace, name }, signal))) {
+    return {
+      problem: `${none}, and starting a temporary Pod for the download requires permission to get runtimes/reader in ${resultsGroup}, or to patch runtimes`,
+    };
   }
-  signal?.throwIfAborted();
+
+  // A watch would need another permission.
+  for (const deadline = clock.monotonic() + readerStartMs; clock.monotonic() < deadline; ) {
+    await sleep(clock, pollMs, signal);
+    signal?.throwIfAborted();
+    const started = (await listReaders()).filter(isOrdinary);
+    if (started.length > 0) return { pods: namesOf(started) };
+  }
   return {
     problem: `${none}, and the temporary Pod for the download did not start; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`,
   };
+}
+
+/** Requests a temporary Pod. Returns false if the user has no permission for that. */
+async function requestReader(
+  { client, clock }: { readonly client: Client; readonly clock: Clock },
+  runtime: { readonly namespace: string; readonly name: string },
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  try {
+    const path = readerPath(runtime.namespace, runtime.name);
+    await client.transport.request({ method: "GET", path, ...(signal && { signal }) });
+    return true;
+  } catch (error) {
+    // The run-extension-api can be disabled or down, and the server or the user's role can be from an earlier release.
+    if (!(error instanceof StatusError)) throw error;
+  }
+
+  try {
+    const readerAnnotations = { [annotations.readUntil]: timestamp(clock.now() + readerMs) };
+    await client.of(runtimes).patch(runtime, { metadata: { annotations: readerAnnotations } });
+    return true;
+  } catch (error) {
+    if (isForbidden(error)) return false;
+    throw error;
+  }
 }
 
 const isOrdinary = ({ spec }: Pod) => !spec.runtimeClassName;

@@ -4,6 +4,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { readerPath } from "#api/batches/results-api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
@@ -44,12 +45,15 @@ let agents: Server[];
 let addPod: (name: string, spec?: object) => Promise<void>;
 /** How the agent of a Pod responds to the nth request. */
 let respond: (socket: Socket, start: number, n: number, pod: string) => void;
+/** Handles the request for a temporary Pod. Without it, the server does not have that route. */
+let onReaderRequest: (() => Promise<object>) | undefined;
 let requests: { pod: string; path: string; headers: string }[];
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "krt-dl-"));
   agents = [];
   requests = [];
+  onReaderRequest = undefined;
   respond = (socket, start) => socket.end(rawResponse(start, content.subarray(start)));
   const api = createApiServer({ crds: platformCrds(), clock: systemClock, random: systemRandom });
   const adminClient = createClient(memoryTransport(api, systemClock));
@@ -57,6 +61,8 @@ beforeEach(async () => {
   listener = await listen(
     async ({ method, path, query, signal }) => {
       if (method === "PATCH") return statusResponse(failure(403, "Forbidden", "this user only reads"));
+      if (query?.watch !== undefined) return statusResponse(failure(403, "Forbidden", "this user cannot watch"));
+      if (path === readerPath(namespace, "bash") && onReaderRequest) return jsonResponse(200, await onReaderRequest());
       try {
         return jsonResponse(200, await api.handle({ method: method as ApiRequest["method"], path, query, signal }));
       } catch (error) {
@@ -264,7 +270,7 @@ const failures: Record<
     },
     name: "ArtifactNotReadableError",
     expectedMessage:
-      "no Pod of Runtime bash is ready, and starting a temporary Pod for the download requires permission to patch runtimes",
+      "no Pod of Runtime bash is ready, and starting a temporary Pod for the download requires permission to get runtimes/reader",
     times: 0,
   },
   "no Runtime with the store": {
@@ -326,4 +332,11 @@ test("a temporary Pod is requested if port forwarding does not reach a Pod with 
     "no Pod of Runtime bash supports port forwarding, and starting a temporary Pod",
   );
   expect(requests).toHaveLength(1);
+});
+
+test("a user who can neither patch Runtimes nor watch Pods downloads through a temporary Pod", async () => {
+  await client.of(pods).delete({ name: "runtime-1", namespace }, { gracePeriodSeconds: 0 });
+  onReaderRequest = () => addPod("reader").then(() => ({}));
+  await artifacts.download(entry, target());
+  expect(requests.map(({ pod }) => pod)).toEqual(["reader"]);
 });

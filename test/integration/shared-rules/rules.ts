@@ -6,7 +6,7 @@ export const rules = {
   limits: "a limit ends only the offender",
   failure: "failed work keeps its results, and both ends of its log",
   logs: "logs last as long as the store keeps them",
-  zeroPods: "stored logs and results can be read while the Runtime has no Pods",
+  zeroPods: "stored logs, results and artifacts can be read while the Runtime has no Pods",
   pinnedCode: "only deployed code runs",
   oldVersion: "the old version serves until the new one works",
   references: "existing Secrets, ConfigMaps and requests can be used",

@@ -145,10 +145,11 @@ export function workflowCells({
 
     async zeroPods(f) {
       await f.runtime();
-      await start(f, "ci", file({ build: job([{ run: "echo the report is ready" }]) }));
+      await start(f, "ci", file({ build: job(producing("report")) }));
       await logAfter(f, "ci");
       await f.removePods();
-      f.expect(await f.krtOk("workflow logs ci")).toContain("the report is ready");
+      await f.krtOk(`artifact download workflowrun/ci report --to ${f.path("report")}`);
+      f.expect(await f.krtOk("workflow logs ci")).toContain("made report");
     },
 
     async expiry(f) {

@@ -21,8 +21,9 @@ rules:
   - apiGroups: [logs.kruntimes.io]
     resources: [runs/log]
     verbs: [get]
+  # runtimes/reader starts a temporary Pod for a download, as reading a log or a result does.
   - apiGroups: [results.kruntimes.io]
-    resources: [batches/results]
+    resources: [batches/results, runtimes/reader]
     verbs: [get]
   - apiGroups: [functions.kruntimes.io]
     resources: [runs/metrics]

@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Generator, Mapping
-from contextlib import closing
+from contextlib import closing, suppress
 from time import monotonic
 from typing import Any
 from urllib.parse import quote, urlencode
@@ -127,16 +127,25 @@ def _readers(api: Api, ref: Object, skip_sandboxed: bool) -> list[Object]:
             return usable
         if deadline is None:
             deadline = monotonic() + READER_START_SECONDS
-            try:
-                api.json(request_reader(api.namespace, runtimes[0]))
-            except StatusError as error:
-                if error.code != 403:
-                    raise
-                raise ArtifactNotReadableError(f"{none}, and starting a temporary Pod requires permission to patch runtimes") from error
+            _start_reader(api, runtimes[0], none)
         elif monotonic() >= deadline:
             advice = f"see kubectl describe pods -n {api.namespace} -l kruntimes.io/runtime={runtimes[0]}"
             raise ArtifactNotReadableError(f"{none}, and the temporary Pod did not start; {advice}")
         sleep(0.5)
+
+
+def _start_reader(api: Api, runtime: str, problem: str) -> None:
+    # The run-extension-api can be disabled or down, and the server or the user's role can be from an earlier release.
+    with suppress(StatusError):
+        api.json(Request("GET", resource_path(api.namespace, "runtimes", runtime, "reader", group="results.kruntimes.io/v1alpha1")))
+        return
+    try:
+        api.json(request_reader(api.namespace, runtime))
+    except StatusError as error:
+        if error.code != 403:
+            raise
+        permission = "get runtimes/reader in results.kruntimes.io, or to patch runtimes"
+        raise ArtifactNotReadableError(f"{problem}, and starting a temporary Pod requires permission to {permission}") from error
 
 
 def _store_of(pod: Object) -> Object:
