@@ -15,7 +15,7 @@ export const newReleaseValues = ["recommended", "autoscaling", "expiry"].flatMap
   `${chart}/values-${name}.yaml`,
 ]);
 
-/** Tests provide a volume or a bucket, because the included store would cost each of them another Pod. */
+/** Tests provide a volume, because the included store would cost each of them another Pod. */
 export const providedStore = { enabled: true, included: { enabled: false } };
 
 /** Creates a {@link testNamespace} with the claim that a {@link defaultRuntime} uses as its store. */

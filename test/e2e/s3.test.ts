@@ -4,7 +4,6 @@ import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { pods, secrets } from "#kube/builtin.ts";
-import { newReleaseValues, providedStore } from "#test/cluster/defaults.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import { bashRun, finished, installPlatform, podsOf, readyPods } from "#test/cluster/platform.ts";
 import {
@@ -38,11 +37,12 @@ test.runIf(ownCluster)(
       resources: { requests: { cpu: "10m" } },
     };
     const values = {
-      artifacts: { ...providedStore, s3: bucketStore(server.endpoint).s3 },
-      runtimes: { bash, python: { enabled: false }, node: { enabled: false } },
+      artifacts: { enabled: true, s3: bucketStore(server.endpoint).s3 },
+      runtimes: { bash, python: { enabled: false } },
     };
-    const install = ["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace, ...newReleaseValues];
-    await helm([...install, "--values", "-"], { input: JSON.stringify(values) });
+    await helm(["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace, "--values", "-"], {
+      input: JSON.stringify(values),
+    });
     await readyPods(client, namespace, "bash", 1);
 
     await apply(await readFile("examples/data-sharing/workflow.yaml", "utf8"), namespace);
@@ -85,8 +85,7 @@ test.runIf(ownCluster)(
 
     // Reading the log may have requested a temporary Pod.
     const metadata = { annotations: { [annotations.readUntil]: null } };
-    const spec = { replicas: 0, autoscaling: { idleTimeout: "1s" } };
-    await client.of(runtimes).patch({ namespace, name: "bash" }, { metadata, spec });
+    await client.of(runtimes).patch({ namespace, name: "bash" }, { metadata, spec: { replicas: 0 } });
     await expect.poll(() => podsOf(client, namespace, "bash"), { timeout: 60_000 }).toEqual([]);
     const file = `${krt.kubeconfig}.a`;
     const { code, stderr } = await krt.run(["artifact", "download", "-n", namespace, "look", "a", "--to", file]);
