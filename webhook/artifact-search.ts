@@ -33,8 +33,16 @@ export interface ArtifactLosses {
   readonly isComplete: boolean;
 }
 
+interface SearchDeps {
+  readonly client: Client;
+  readonly clock: Clock;
+  /** The names of the Runs that earlier searches have found, by UID. Many Runs often share one input. */
+  readonly producerNames: Map<string, string>;
+}
+
 interface Search {
   readonly client: Client;
+  readonly producerNames: Map<string, string>;
   readonly namespace: string;
   readonly now: number;
   readonly signal: AbortSignal;
@@ -45,7 +53,7 @@ interface Search {
 
 /** An artifact is lost if some run lists it, and it has expired or was deleted in every run that lists it. */
 export async function findArtifactLosses(
-  { client, clock }: { readonly client: Client; readonly clock: Clock },
+  { client, clock, producerNames }: SearchDeps,
   namespace: string,
   targets: readonly ArtifactTarget[],
 ): Promise<ArtifactLosses> {
@@ -53,6 +61,7 @@ export async function findArtifactLosses(
   const cancel = clock.after(searchTimeoutMs, () => timeout.abort());
   const search: Search = {
     client: createSummaryClient(client.transport),
+    producerNames,
     namespace,
     now: clock.now(),
     signal: timeout.signal,
@@ -71,14 +80,24 @@ export async function findArtifactLosses(
 }
 
 async function askProducers(search: Search): Promise<void> {
-  const { client, signal } = search;
+  const { client, producerNames, namespace, signal } = search;
   const uids = new Set(search.open.values().map(({ runUid }) => runUid));
-  for await (const { metadata } of listed(search, runs, runPages)) {
-    if (!uids.delete(metadata.uid)) continue;
+  await findProducerNames(search, uids);
 
-    const run = await ignoreNotFound(client.of(runs).get(metadata, signal));
-    if (run !== undefined) await askHolder(search, run, run.status?.artifactRefs ?? []);
-    if (uids.size === 0) return;
+  for (const uid of uids) {
+    const name = producerNames.get(uid);
+    const run = name === undefined ? undefined : await ignoreNotFound(client.of(runs).get({ namespace, name }, signal));
+    if (run?.metadata.uid === uid) await askHolder(search, run, run.status?.artifactRefs ?? []);
+  }
+}
+
+async function findProducerNames(search: Search, uids: ReadonlySet<string>): Promise<void> {
+  const unknown = new Set(uids.values().filter((uid) => !search.producerNames.has(uid)));
+  if (unknown.size === 0) return;
+
+  for await (const { metadata } of listed(search, runs, runPages)) {
+    if (unknown.delete(metadata.uid)) search.producerNames.set(metadata.uid, metadata.name);
+    if (unknown.size === 0) return;
   }
 }
 

@@ -123,6 +123,8 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     <T extends KubeObject>(resource: ResourceType<T>, options: Pick<ApiRequest, "query" | "accept"> = {}) =>
     (namespace: string, name: string): Promise<T | undefined> =>
       ignoreNotFound(get<T>(pathOf(resource, { namespace, name }), options));
+  const producerNames = new BoundedMap<string, string>(1000);
+
   return {
     runtime: read(runtimes),
     run: read(runs),
@@ -144,7 +146,8 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     snapshot: read(controllerRevisions),
     recentWorkspace: reusing(read(persistentWorkspaces, { query: fromWatchCache }), clock),
     recentWorkflowRun: reusing(read<KubeObject>(workflowRuns, { query: fromWatchCache, accept: metadataOnly }), clock),
-    artifactLosses: (namespace, targets) => findArtifactLosses({ client: client(), clock }, namespace, targets),
+    artifactLosses: (namespace, targets) =>
+      findArtifactLosses({ client: client(), clock, producerNames }, namespace, targets),
     inSlices: (work) => inSlices(work, clock),
     mayStart: (requester, namespace, resource = "workflowruns") =>
       reviewCreate(client().transport, requester, namespace, resource),

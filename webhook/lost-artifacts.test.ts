@@ -26,6 +26,21 @@ test.each(["upload-0a", "source_0a"])("%s never expires, and needs no search", a
   expect(await reviewInput(entry, failing)).toEqual({ kind: "admitted", warnings: [] });
 });
 
+test("many Runs with the same input cause one list of the namespace's Runs", async () => {
+  const ref = { name: "a", location: { filesystem: { path: "runs/uid/artifacts/a" } } };
+  const producer = { metadata: { namespace: "n", name: "producer", uid: "uid" }, status: { artifactRefs: [ref] } };
+  const paths: string[] = [];
+  async function request({ path }: ApiRequest) {
+    paths.push(path.split("/n/")[1] ?? "");
+    return path.endsWith("/producer") ? producer : { items: [producer], metadata: {} };
+  }
+  const lookups = liveLookups(() => ({ transport: { request } }) as unknown as Client, systemClock);
+
+  for (const _ of [1, 2, 3]) await lookups.artifactLosses("n", [{ runUid: "uid", name: "a" }] as never);
+
+  expect(paths).toEqual(["runs", "runs/producer", "runs/producer", "runs/producer"]);
+});
+
 test("a search that runs out of time admits the request with a warning", async () => {
   const impatient: Clock = { ...systemClock, after: (_ms, fn) => systemClock.after(0, fn) };
   const endless = ({ signal }: ApiRequest) =>
