@@ -117,6 +117,19 @@ test("a failed matrix saves only as many instances as the budget allows", async 
   expect(result()?.message).toContain("failedJobBudgetBytes");
 });
 
+test("a failed job's earlier save does not take the budget from its next save", async () => {
+  const artifactStore = { ...storeIn("artifacts"), failedJobBudgetBytes: 150 * mib };
+  using simulation = await withFailedJob({ ...scalesToZero, artifactStore });
+  simulation.node.bytesOf = (path) => (path.includes("/.kruntimes/persistent/") ? 100 * mib : 0);
+  await simulation.until(() => simulation.pods().length === 0, 1000);
+
+  await exec(simulation, "fix", "sim env COLOR blue");
+  await simulation.until(() => simulation.pods().length === 0, 1000);
+  expect(simulation.workspace()?.status?.save?.archive).toBeDefined();
+  expect((await simulation.store.list()).filter(({ name }) => name.includes(".v2-"))).toHaveLength(1);
+  await expectToContinue(simulation, "blue");
+});
+
 test("a store that is unavailable does not keep a failed job's Pod until its drain timeout", async () => {
   using simulation = await withFailedJob({ drain: { timeout: "2h" } });
   simulation.node.breakStore(180 * minute);

@@ -218,14 +218,20 @@ async function keepReferenced(
 /** The names of archives and their objects start with the ID of the save. */
 const saveOf = (name: string | undefined) => name?.split(".", 1)[0];
 
-/** Removes the saved workspaces that are not among the `storedReferences` of any object. */
+/**
+ * Removes the saved workspaces that are not among the `storedReferences` of any object.
+ *
+ * @param archive limits the sweep to the objects of this archive's save
+ */
 export async function sweepSavedWorkspaces(
   deps: Pick<SweepDeps, "client" | "clock" | "namespace">,
   store: CacheStore,
   minAgeMs: number,
   signal: AbortSignal,
+  archive?: string,
 ): Promise<void> {
-  const old = (await store.list()).filter(({ modifiedAt }) => deps.clock.now() - modifiedAt >= minAgeMs);
+  const listed = (await store.list()).filter(({ name }) => archive === undefined || saveOf(name) === saveOf(archive));
+  const old = listed.filter(({ modifiedAt }) => deps.clock.now() - modifiedAt >= minAgeMs);
   if (old.length === 0) return;
   const needed = new Set<string | undefined>();
   // A reference moves in both directions, and is written to the new holder before the old holder drops it.

@@ -9,6 +9,7 @@ import { loadWorkspace, storeWorkspace, workspaceFiles } from "#runtime/snapshot
 import { ArtifactMissingError, type CacheStore, StoreUnavailableError } from "#stores/port.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { hash8 } from "#util/hash.ts";
+import { sweepSavedWorkspaces } from "../artifacts/artifact-sweep.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 import { isStoreFull } from "./reclaimer.ts";
@@ -69,9 +70,21 @@ export async function saveFiles(
   if (budgetBytes === undefined) return transfer(context, signal, () => context.isLeaving() || hasTime(), upload);
 
   // No work waits for the files of a failed job, so their errors must not hold up a drain.
-  return transfer(context, signal, hasTime, (store, limited) =>
-    withinBudget(store, { request, bytes: diskBytes, budgetBytes }, limited, () => upload(store, limited)),
-  );
+  const saveWithinBudget = () =>
+    transfer(context, signal, hasTime, (store, limited) =>
+      withinBudget(store, { request, bytes: diskBytes, budgetBytes }, limited, () => upload(store, limited)),
+    );
+  try {
+    return await saveWithinBudget();
+  } catch (error) {
+    const earlierArchive = workspace.spec.restoreFrom?.archive;
+    if (!(error instanceof OverBudgetError) || earlierArchive === undefined) throw error;
+
+    // The job's earlier save would count toward the budget until the next periodic sweep.
+    const sweepDeps = { client: deps.client, clock, namespace: deps.self.namespace };
+    await sweepSavedWorkspaces(sweepDeps, storeOf(deps), 0, signal, earlierArchive);
+    return saveWithinBudget();
+  }
 }
 
 /** Restores the files of `spec.restoreFrom`. After a failure, no files remain. */
