@@ -1,3 +1,4 @@
+import { callerOf } from "#api/artifacts/expiry.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -125,6 +126,7 @@ export function createInformers(deps: ControllerDeps) {
       indexes: {
         pod: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.status?.assignedPod)),
         workspace: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.spec.workspace?.name)),
+        userWorkspace: (run) => (callerOf(run) ? [] : inNamespace(run, run.spec.workspace?.name)),
         filledWorkspace: (run) =>
           run.status?.reason === "DiskPressure" ? inNamespace(run, run.spec.workspace?.name) : [],
         awaitsPod: (run) => (awaitsPod(run) ? inNamespace(run, run.spec.runtime) : []),

@@ -333,10 +333,7 @@ export function createWorkflowRunController(
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
       earlierRequests: (workspace) =>
         informers.runs.byIndex("requestsIn", `${uid}/${workspace}`)[0]?.spec.resources?.requests,
-      userRunIn: (workspace) =>
-        informers.runs
-          .byIndex("workspace", `${run.metadata.namespace}/${workspace}`)
-          .find((each) => ownerOf(each) === undefined && needsTermination(each)),
+      userRunsIn: (workspace) => informers.runs.byIndex("userWorkspace", `${run.metadata.namespace}/${workspace}`),
       isPodDraining(name) {
         const pod = informers.pods.get(`${run.metadata.namespace}/${name}`);
         return pod !== undefined && isDraining(pod);

@@ -30,7 +30,7 @@ async function removePods(simulation: Simulation, remove: () => Promise<unknown>
 
 const rollOut = (simulation: Simulation) => removePods(simulation, () => simulation.change(newImage));
 
-async function exec({ cluster, until, workspace }: Simulation, name: string, inline: string): Promise<void> {
+async function createRun({ cluster, workspace }: Simulation, name: string, inline: string): Promise<void> {
   const spec = {
     runtime: "bash",
     workspace: { name: workspace()?.metadata.name ?? "" },
@@ -38,7 +38,11 @@ async function exec({ cluster, until, workspace }: Simulation, name: string, inl
     mode: { task: { shared: {} } },
   };
   await cluster.user.of(runs).create({ metadata: { name, namespace }, spec });
-  await until(() => cluster.object(runs, name)?.status?.phase === "Succeeded");
+}
+
+async function exec(simulation: Simulation, name: string, inline: string): Promise<void> {
+  await createRun(simulation, name, inline);
+  await simulation.until(() => simulation.cluster.object(runs, name)?.status?.phase === "Succeeded");
 }
 
 async function expectToContinue(simulation: Simulation, color = "green"): Promise<void> {
@@ -87,6 +91,24 @@ test.each(["Run", "Retry"])("a %s leaves an old Pod that other work still holds"
   await expectToContinue(simulation);
   expect(simulation.pods().map(({ metadata }) => metadata.name)).toContain(oldPod);
   expect(simulation.workspace()?.status?.boundPod).not.toBe(oldPod);
+});
+
+test("a Run that is cancelled while the saved workspace is being replaced leaves the job a workspace", async () => {
+  using simulation = await withFailedJob();
+  await simulation.submit(30 * minute);
+  await simulation.elapse(1000);
+  await simulation.change(newImage);
+  await simulation.until(() => simulation.workspace()?.status?.save?.archive);
+
+  await createRun(simulation, "interrupted", "sim lasts 1");
+  await simulation.until(() => simulation.job()?.savedFiles, 1);
+  const cancellation = { spec: { termination: { mode: "Immediate" } } };
+  await simulation.cluster.user.of(runs).patch({ name: "interrupted", namespace }, cancellation);
+  await simulation.elapse(minute);
+
+  expect(simulation.job()?.savedFiles).toBeUndefined();
+  await exec(simulation, "fix", "sim env COLOR blue");
+  await expectToContinue(simulation, "blue");
 });
 
 test.each([false, true])("a failed job's saved files expire with its workspace (restored: %s)", async (isRestored) => {

@@ -6,11 +6,14 @@
  * 2. A follow-up creates the workspace again from the archive, with a TTL. The waiting Run chooses its Pod.
  * 3. The job forgets the archive, so that the files expire with the new workspace.
  */
+import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { archiveToMove, savedArchive } from "#api/workspaces/save.ts";
+import { parseTime } from "#util/time.ts";
 import type { ChildWorkspaceInput } from "#workflows/children/workspace.ts";
+import { needsTermination } from "../children/follow-ups.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
 import { workspaceNameOf } from "./workspace.ts";
 
@@ -29,11 +32,21 @@ export function withFinishedFiles(observed: ObservedState, status: WorkflowRunSt
     if (metadata.name !== workspaceNameOf(observed.run, id, job)) continue;
 
     const { savedFiles: recorded, ...rest } = job;
-    const savedFiles = observed.userRunIn?.(metadata.name) && archiveToMove(workspace);
+    const savedFiles = observed.userRunsIn?.(metadata.name).some(needsTermination)
+      ? archiveToMove(workspace)
+      : undefined;
     if (savedFiles !== recorded)
       next = { ...next, jobs: { ...next.jobs, [id]: { ...rest, ...(savedFiles && { savedFiles }) } } };
   }
   return next;
+}
+
+/** A Run that was cancelled after stage 1 still counts, because no new Run is admitted until the workspace exists. */
+function requestingRun(observed: ObservedState, workspace: string, { completionTime }: JobStatus): Run | undefined {
+  const end = parseTime(completionTime) ?? Number.POSITIVE_INFINITY;
+  const isAfterJob = ({ metadata }: Run) => (parseTime(metadata.creationTimestamp) ?? 0) >= end;
+  const userRuns = observed.userRunsIn?.(workspace) ?? [];
+  return userRuns.find(needsTermination) ?? userRuns.find(isAfterJob);
 }
 
 /** Returns the workspaces to create in stage 2. */
@@ -43,7 +56,7 @@ export function dueRestores(observed: ObservedState, { jobs = {} }: WorkflowRunS
     if (archive === undefined || !keepsArchive(job)) return [];
 
     const name = workspaceNameOf(observed.run, id, job);
-    const runsOn = observed.workspaces.has(name) ? undefined : observed.userRunIn?.(name)?.spec.runtime;
+    const runsOn = observed.workspaces.has(name) ? undefined : requestingRun(observed, name, job)?.spec.runtime;
     if (runsOn === undefined) return [];
     return { owner: observed.run, job: { id, runsOn }, jobAttempt: attempt, collision, opened, archive };
   });

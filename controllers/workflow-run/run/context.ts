@@ -105,8 +105,8 @@ export interface ObservedState {
   runtimeOf(name: string): Runtime | undefined;
   /** Returns the requests of a step that has used this workspace. */
   earlierRequests?(workspace: string): Quantities | undefined;
-  /** Returns an unfinished Run that a user has created in this workspace. */
-  userRunIn?(workspace: string): Run | undefined;
+  /** Returns the Runs that users have created in this workspace, including the finished Runs. */
+  userRunsIn?(workspace: string): readonly Run[];
   /** Whether the Pod accepts no new work, because it is going to be removed. */
   isPodDraining?(name: string): boolean;
   /** Whether the cluster can run container images, which a local cluster cannot. */
