@@ -13,7 +13,7 @@ import { createSummaryClient } from "#kube/client.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
-import type { ApiRequest } from "#kube/transport.ts";
+import { type ApiRequest, StatusError } from "#kube/transport.ts";
 import { targetOf } from "#stores/location.ts";
 import type { ArtifactTarget } from "#stores/port.ts";
 import type { Clock } from "#system/ports.ts";
@@ -29,7 +29,7 @@ const runPages = { limit: 1000, accept: "application/json;as=PartialObjectMetada
 export interface ArtifactLosses {
   /** For each target, the end of a sentence about its loss, or undefined if no loss is known. */
   readonly losses: readonly (string | undefined)[];
-  /** False if the search ran out of time. */
+  /** False if the search ran out of time, or the archive was unavailable. */
   readonly isComplete: boolean;
 }
 
@@ -69,15 +69,20 @@ export async function findArtifactLosses(
     lost: new Map(),
   };
 
+  let isComplete = true;
   try {
     for (const stage of [askProducers, askWorkflowRuns, askArchive]) if (search.open.size > 0) await stage(search);
   } catch (error) {
-    if (!timeout.signal.aborted) throw error;
+    if (!timeout.signal.aborted && !isUnavailable(error)) throw error;
+    isComplete = false;
   } finally {
     cancel();
   }
-  return { losses: targets.map((target) => search.lost.get(target)), isComplete: !timeout.signal.aborted };
+  return { losses: targets.map((target) => search.lost.get(target)), isComplete };
 }
+
+/** Work must not depend on the run-extension-api, which serves the archive's route even if there is no archive. */
+const isUnavailable = (error: unknown): boolean => error instanceof StatusError && error.code === 503;
 
 async function askProducers(search: Search): Promise<void> {
   const { client, producerNames, namespace, signal } = search;

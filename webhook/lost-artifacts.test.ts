@@ -26,6 +26,17 @@ test.each(["upload-0a", "source_0a"])("%s never expires, and needs no search", a
   expect(await reviewInput(entry, failing)).toEqual({ kind: "admitted", warnings: [] });
 });
 
+test("an unavailable archive admits the request with a warning", async () => {
+  async function withoutArchive({ method }: ApiRequest) {
+    if (method === "POST") throw new StatusError(failure(503, "ServiceUnavailable", "no endpoints"));
+    return { items: [], metadata: {} } as never;
+  }
+  expect(await reviewInput("uid", withoutArchive)).toEqual({
+    kind: "admitted",
+    warnings: [expect.stringContaining("could not check")],
+  });
+});
+
 test("many Runs with the same input cause one list of the namespace's Runs", async () => {
   const ref = { name: "a", location: { filesystem: { path: "runs/uid/artifacts/a" } } };
   const producer = { metadata: { namespace: "n", name: "producer", uid: "uid" }, status: { artifactRefs: [ref] } };
@@ -47,6 +58,6 @@ test("a search that runs out of time admits the request with a warning", async (
     new Promise<never>((_, reject) => signal?.addEventListener("abort", () => reject(signal.reason)));
   expect(await reviewInput("uid", endless, impatient)).toEqual({
     kind: "admitted",
-    warnings: [expect.stringContaining("could not check in time")],
+    warnings: [expect.stringContaining("could not check")],
   });
 });

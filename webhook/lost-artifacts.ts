@@ -42,7 +42,7 @@ async function reviewInputs(inputs: readonly Input[], namespace: string, lookups
     losses[index] === undefined ? [] : [invalid(path, `artifact "${target.name}" ${losses[index]}`, advice)],
   );
   // A rejection would make artifact inputs unusable in a namespace with very many Runs.
-  const unchecked = "could not check in time whether the input artifacts have expired or were deleted";
+  const unchecked = "could not check whether the input artifacts have expired or were deleted";
   return verdictOf(errors, isComplete ? [] : [unchecked]);
 }
 
