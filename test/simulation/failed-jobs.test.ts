@@ -111,6 +111,19 @@ test("a Run that is cancelled while the saved workspace is being replaced leaves
   await expectToContinue(simulation, "blue");
 });
 
+test("a Run is cancelled with the reason if the job's files cannot be restored, and the workspace expires", async () => {
+  using simulation = await withFailedJob();
+  await rollOut(simulation);
+  await simulation.store.delete((await simulation.store.list()).map(({ name }) => name));
+
+  await createRun(simulation, "look", "sim lasts 1");
+  const status = () => simulation.cluster.object(runs, "look")?.status;
+  await simulation.until(() => status()?.phase === "Cancelled", 1000);
+
+  expect(status()?.message).toContain("the job's files could not be restored");
+  await simulation.until(() => simulation.workspace() === undefined, minute);
+});
+
 test.each([false, true])("a failed job's saved files expire with its workspace (restored: %s)", async (isRestored) => {
   using simulation = await withFailedJob();
   await rollOut(simulation);

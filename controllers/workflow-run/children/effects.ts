@@ -23,7 +23,7 @@ import { type ChildWorkspaceInput, childWorkspace, keptFiles } from "#workflows/
 import { groupsAround } from "../concurrency/members.ts";
 import { childKinds } from "../job/child-kinds.ts";
 import { type JobContext, storedJobContext } from "../job/context.ts";
-import { dueRestores } from "../job/finished-files.ts";
+import { dueRestores, strandedRuns } from "../job/finished-files.ts";
 import { podOf } from "../job/pod.ts";
 import { ownWorkspace, runtimeNameOf } from "../job/workspace.ts";
 import type { ObservedState } from "../run/context.ts";
@@ -227,10 +227,10 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     }
   }
 
-  async function cancel(run: Run, observed: ObservedState): Promise<void> {
+  async function cancel(run: Run, observed: ObservedState, cause?: string): Promise<void> {
     if (run.spec.termination !== undefined) return;
     const explanation =
-      stored(observed).status?.message ?? `WorkflowRun ${observed.run.metadata.name} no longer needs it`;
+      cause ?? stored(observed).status?.message ?? `WorkflowRun ${observed.run.metadata.name} no longer needs it`;
     const message = clip(explanation, maxTerminationMessage);
     const patch = { metadata: { uid: run.metadata.uid }, spec: { termination: { mode: "Immediate", message } } };
     try {
@@ -310,6 +310,10 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
         do: () => deleteWorkspace(workspace, "the files of its job are saved, so the job releases its Pod"),
       })),
       ...dueRestores(observed, status).map((input) => ({ name: input.job.id, do: () => restoreFinished(input) })),
+      ...strandedRuns(observed).map(({ run, explanation }) => ({
+        name: run.metadata.name,
+        do: () => cancel(run, observed, explanation),
+      })),
       ...resumed.map((workspace) => ({ name: workspace.metadata.name, do: () => setSave(workspace, null) })),
       ...unneeded.map((workspace) => ({
         name: workspace.metadata.name,

@@ -15,7 +15,7 @@ import { parseTime } from "#util/time.ts";
 import type { ChildWorkspaceInput } from "#workflows/children/workspace.ts";
 import { needsTermination } from "../children/follow-ups.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
-import { workspaceNameOf } from "./workspace.ts";
+import { notRestored, workspaceNameOf } from "./workspace.ts";
 
 /** The sweep does not keep the archive of a successful job. */
 const keepsArchive = ({ phase }: JobStatus): boolean => hasEnded(phase) && phase !== "Succeeded";
@@ -59,5 +59,15 @@ export function dueRestores(observed: ObservedState, { jobs = {} }: WorkflowRunS
     const runsOn = observed.workspaces.has(name) ? undefined : requestingRun(observed, name, job)?.spec.runtime;
     if (runsOn === undefined) return [];
     return { owner: observed.run, job: { id, runsOn }, jobAttempt: attempt, collision, opened, archive };
+  });
+}
+
+/** Returns the Runs that wait for files that could not be restored. They would keep the workspace from expiring. */
+export function strandedRuns(observed: ObservedState): { readonly run: Run; readonly explanation: string }[] {
+  return allOwned(observed.workspaces).flatMap(({ metadata, status }) => {
+    if (status?.reason !== "RestoreFailed") return [];
+
+    const explanation = `${notRestored}: ${status.message}`;
+    return (observed.userRunsIn?.(metadata.name) ?? []).filter(needsTermination).map((run) => ({ run, explanation }));
   });
 }

@@ -83,7 +83,7 @@ function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
   return startFailure(found) ?? `the job's Pod was lost, along with its files${cause ? `; ${cause}` : ""}`;
 }
 
-const notRestored = "the job's files could not be restored";
+export const notRestored = "the job's files could not be restored";
 
 /** Whether a Retry has taken the archive of this workspace, which must make way for a new workspace with its name. */
 export function isSuperseded(workspace: PersistentWorkspace, { savedFiles, attempt = 1 }: JobFields): boolean {
