@@ -152,8 +152,8 @@ test("a failed matrix saves only as many instances as the budget allows", async 
   expect(result()?.message).toContain("failedJobBudgetBytes");
 });
 
-test("a failed job's earlier save does not take the budget from its next save", async () => {
-  const artifactStore = { ...storeIn("artifacts"), failedJobBudgetBytes: 150 * mib };
+test.each([150, 500])("a failed job's next save replaces its earlier save in a budget of %i MiB", async (budget) => {
+  const artifactStore = { ...storeIn("artifacts"), failedJobBudgetBytes: budget * mib };
   using simulation = await withFailedJob({ ...scalesToZero, artifactStore });
   simulation.node.bytesOf = (path) => (path.includes("/.kruntimes/persistent/") ? 100 * mib : 0);
   await simulation.until(() => simulation.pods().length === 0, 1000);

@@ -18,9 +18,9 @@ export class OverBudgetError extends Error {
   /** Whether only unfinished saves are in the way, which may still withdraw. */
   readonly isTemporary: boolean;
 
-  constructor({ bytes, budgetBytes }: BudgetedSave, isTemporary: boolean) {
+  constructor({ bytes, budgetBytes }: BudgetedSave, usedBytes: number, isTemporary: boolean) {
     super(
-      `the files (${size(bytes)}) do not fit in the ${size(budgetBytes)} that all failed jobs share; increase spec.artifactStore.failedJobBudgetBytes of the Runtime`,
+      `the files need ${size(bytes)}, but other failed jobs use ${size(usedBytes)} of the budget of ${size(budgetBytes)}; to save more in the future, increase spec.artifactStore.failedJobBudgetBytes of the Runtime`,
     );
     this.isTemporary = isTemporary;
   }
@@ -60,5 +60,6 @@ async function checkBudget(store: CacheStore, save: BudgetedSave): Promise<void>
     if (finished.has(request)) storedBytes += Number(bytes);
   }
 
-  if (reservedBytes > save.budgetBytes) throw new OverBudgetError(save, storedBytes <= save.budgetBytes);
+  if (reservedBytes > save.budgetBytes)
+    throw new OverBudgetError(save, reservedBytes - save.bytes, storedBytes <= save.budgetBytes);
 }

@@ -69,22 +69,17 @@ export async function saveFiles(
   const budgetBytes = workspace.status?.save?.budgetBytes;
   if (budgetBytes === undefined) return transfer(context, signal, () => context.isLeaving() || hasTime(), upload);
 
-  // No work waits for the files of a failed job, so their errors must not hold up a drain.
-  const saveWithinBudget = () =>
-    transfer(context, signal, hasTime, (store, limited) =>
-      withinBudget(store, { request, bytes: diskBytes, budgetBytes }, limited, () => upload(store, limited)),
-    );
-  try {
-    return await saveWithinBudget();
-  } catch (error) {
-    const earlierArchive = workspace.spec.restoreFrom?.archive;
-    if (!(error instanceof OverBudgetError) || earlierArchive === undefined) throw error;
-
-    // The job's earlier save would count toward the budget until the next periodic sweep.
+  // The job's earlier save would count toward the budget until the periodic sweep, which also makes up for an error here.
+  const earlierArchive = workspace.spec.restoreFrom?.archive;
+  if (earlierArchive !== undefined) {
     const sweepDeps = { client: deps.client, clock, namespace: deps.self.namespace };
-    await sweepSavedWorkspaces(sweepDeps, storeOf(deps), 0, signal, earlierArchive);
-    return saveWithinBudget();
+    await sweepSavedWorkspaces(sweepDeps, storeOf(deps), 0, signal, earlierArchive).catch(() => {});
   }
+
+  // No work waits for the files of a failed job, so their errors must not hold up a drain.
+  return transfer(context, signal, hasTime, (store, limited) =>
+    withinBudget(store, { request, bytes: diskBytes, budgetBytes }, limited, () => upload(store, limited)),
+  );
 }
 
 /** Restores the files of `spec.restoreFrom`. After a failure, no files remain. */
