@@ -27,6 +27,9 @@ test("a lost workspace is reported once", () => {
   const bound: PersistentWorkspaceStatus = { phase: "Bound", boundPod: "p" };
   const lost: PersistentWorkspaceStatus = { phase: "Lost", boundPod: "p" };
   expect(workspaceWarning(bound, lost)).toEqual({ reason: "WorkspaceLost", message: expect.stringContaining("p") });
+  const messageAfter = (save: object) => workspaceWarning(bound, { ...lost, save: save as never })?.message;
+  expect(messageAfter({ archive: "a" })).toContain("files are saved");
+  expect(messageAfter({ error: "too large" })).toContain("files could not be saved: too large");
   expect(workspaceWarning(lost, lost)).toBeUndefined();
   expect(workspaceWarning(undefined, bound)).toBeUndefined();
 });

@@ -43,11 +43,13 @@ export function workspaceWarning(
 ): StatusWarning | undefined {
   if (status.phase !== "Lost" || old?.phase === "Lost") return undefined;
   const bound = findCondition(status.conditions as readonly Condition[] | undefined, "Bound");
-  return {
-    reason: "WorkspaceLost",
-    message:
-      bound?.message ?? `the files in the workspace were lost because Pod ${status.boundPod ?? ""} no longer exists`,
-  };
+  const cause = bound?.message ?? `Pod ${status.boundPod ?? ""} no longer exists`;
+  return { reason: "WorkspaceLost", message: `${cause}${fateOfFiles(status)}` };
+}
+
+function fateOfFiles({ save }: PersistentWorkspaceStatus): string {
+  if (save?.archive !== undefined) return "; the workspace's files are saved";
+  return save?.error === undefined ? "" : `; the workspace's files could not be saved: ${save.error}`;
 }
 
 /** An ending that a user requested is neither a problem nor a success. */
