@@ -4,6 +4,7 @@
  */
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { isReady } from "#controllers/pods.ts";
 import { conditionOf, pods } from "#kube/builtin.ts";
 import { joinNodes, powerOffNode } from "#test/cluster/nodes.ts";
 import { bashRun, finished, podsOf } from "#test/cluster/platform.ts";
@@ -56,18 +57,14 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 900_000
     const pool = await podsOf(client, namespace, "node");
     expect(pool.map(({ spec }) => spec.nodeName)).toEqual(["node2"]);
     const { metadata } = pool[0] ?? expect.unreachable();
+    // A Run can finish before the kubelet has reported its Pod as ready.
+    await until(client, pods, metadata, isReady, timeoutMs);
 
     onTestFinished(joinNodes, 180_000);
     await powerOffNode("node2");
     const poweredOffAt = Date.now();
     const [unready, workflow, task] = await Promise.all([
-      until(
-        client,
-        pods,
-        metadata,
-        ({ status }) => conditionOf(status?.conditions, "Ready")?.status !== "True",
-        timeoutMs,
-      ),
+      until(client, pods, metadata, (pod) => !isReady(pod), timeoutMs),
       runWorkflow("late"),
       runTask("late"),
     ]);
