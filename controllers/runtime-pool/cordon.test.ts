@@ -82,6 +82,15 @@ test.each<[string, Node["spec"], Partial<Pod["spec"]>, Placement]>([
   expect(placementOf({ metadata, spec: set.spec.template.spec }, set, { metadata, spec: { ...spec } })).toBe(want);
 });
 
+test.each([
+  ["Pending", "cordoned"],
+  ["Running", "open"],
+] as const)("a Pod that is %s when its node fails is %s", (phase, want) => {
+  const starting = { ...pod("a").pod, status: { phase } };
+  const node = { metadata: starting.metadata, spec: { ...tainted("node.kubernetes.io/unreachable") } };
+  expect(placementOf(starting, replicaSet(1), node)).toBe(want);
+});
+
 const unreachable = "node.kubernetes.io/unreachable";
 
 const failed = (key: string, effect: string, msAgo = 0): Node["spec"] => ({

@@ -36,7 +36,9 @@ export function drainTaintsOf(node: Node | undefined): string[] {
 export type Placement = "open" | "cordoned" | "pinned";
 
 export function placementOf(pod: Pod, set: ReplicaSet, node: Node | undefined): Placement {
-  const taints = drainTaintsOf(node);
+  // The scheduler can use a Pod before it is ready, and such a Pod does not become unready when its node fails.
+  const failures = pod.status?.phase === "Pending" ? failureTaintsOf(node).map(({ key }) => key) : [];
+  const taints = [...drainTaintsOf(node), ...failures];
   if (taints.length === 0) return "open";
   return couldReturn(pod, set, taints) ? "pinned" : "cordoned";
 }
