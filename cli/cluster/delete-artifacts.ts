@@ -4,16 +4,40 @@ import { annotations } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { readArtifactOwner } from "#kube/artifact-owner.ts";
 import { pathOf } from "#kube/resource.ts";
+import { isNotFound } from "#kube/transport.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
 import { findHolder } from "./find-artifacts.ts";
 
-/** Marks all artifacts of a finished Run or WorkflowRun as deleted. The sweep removes their data. */
-export async function deleteArtifacts(text: string, cluster: ClusterContext): Promise<void> {
-  const { client, namespace, env } = cluster;
+/** Deletes the artifacts of several runs. It checks every name first, because a deletion cannot be undone. */
+export async function deleteArtifacts(names: readonly string[], cluster: ClusterContext): Promise<void> {
+  const targets: { text: string; resolvedName: string }[] = [];
+  for (const text of names) {
+    const { kind, object } = await findFinishedRun(text, cluster).catch((error: unknown) =>
+      Promise.reject(targets.length > 0 && isNotFound(error) ? notARun(text, cluster) : error),
+    );
+    const { name, uid } = object.metadata;
+    targets.push({ text, resolvedName: `${kind.toLowerCase()}/${isFromArchive(object) ? uid : name}` });
+  }
+
+  for (const { text, resolvedName } of targets) {
+    await markDeleted(resolvedName, cluster);
+    cluster.env.out.write(`artifacts of ${text} deleted\n`);
+  }
+}
+
+const notARun = (text: string, { namespace }: ClusterContext): CliError =>
+  new CliError(`"${text}" is not a Run or a WorkflowRun in namespace ${namespace}, so nothing was deleted`, {
+    advice: "This command deletes all artifacts of the runs that you name. It cannot delete a single artifact.",
+    exitCode: exitCodes.rejected,
+  });
+
+/** @throws CliError if the run has not finished, or is part of a WorkflowRun */
+async function findFinishedRun(text: string, cluster: ClusterContext) {
+  const { client, env } = cluster;
   const { kind, object } = await findHolder(text, cluster);
-  const { name, uid, resourceVersion } = object.metadata;
+  const { name } = object.metadata;
   const caller = callerOf(object);
   if (caller !== undefined) {
     const owner = (await readArtifactOwner(client, object))?.metadata.name ?? caller.name;
@@ -29,6 +53,15 @@ export async function deleteArtifacts(text: string, cluster: ClusterContext): Pr
       exitCode: exitCodes.rejected,
     });
   }
+  return { kind, object, completionTime };
+}
+
+/** Marks all artifacts of a run as deleted. The sweep removes their data. */
+async function markDeleted(text: string, cluster: ClusterContext): Promise<void> {
+  const { client, namespace } = cluster;
+  // The run may have changed while the other names were checked.
+  const { kind, object, completionTime } = await findFinishedRun(text, cluster);
+  const { uid, resourceVersion } = object.metadata;
   if (isFromArchive(object)) {
     const path = pathOf(archivedWorkflowRuns, { namespace, name: uid, subresource: "artifacts" });
     await client.transport.request({ method: "DELETE", path });

@@ -80,10 +80,7 @@ export const addArtifact: AddCommand = (parent, env, end) => {
 };
 
 async function deleteAll(names: readonly string[], cluster: ClusterContext): Promise<ExitCode> {
-  for (const name of names) {
-    await deleteArtifacts(name, cluster);
-    cluster.env.out.write(`artifacts of ${name} deleted\n`);
-  }
+  await deleteArtifacts(names, cluster);
   return exitCodes.succeeded;
 }
 

@@ -134,6 +134,26 @@ test.concurrent.for(["cluster", "archive"])(
   },
 );
 
+test.concurrent("nothing is deleted if one of the names is rejected", slow, async ({ expect }) => {
+  const jobs = { seed: job([writing("z-seed")], { "runs-on": "unchanged" }) };
+  await cluster.create(workflowRuns, workflowRun("intact", jobs));
+  const step = (await ended("intact")).status?.jobs?.seed?.steps?.[0]?.runName;
+
+  for (const artifact of ["seed/z-seed", "z-seed"]) {
+    const { code, out, err } = await krt(`artifact delete intact ${artifact}`);
+    expect([code, out]).toEqual([5, ""]);
+    expect(err).toContain(`"${artifact}" is not a Run or a WorkflowRun`);
+    expect(err).toContain("cannot delete a single artifact");
+  }
+  expect((await krt(`artifact delete intact ${step}`)).err).toContain("is part of WorkflowRun");
+  expect((await krt("artifact list intact")).out).not.toContain("deleted");
+
+  expect(await krt("artifact delete intact workflowrun/intact")).toMatchObject({
+    code: 0,
+    out: "artifacts of intact deleted\nartifacts of workflowrun/intact deleted\n",
+  });
+});
+
 test.concurrent("a waiting run keeps its artifacts, while those of a finished Run expire", slow, async ({ expect }) => {
   const gate = job([{ name: "ask", suspend: {} }], { needs: "build" });
   await cluster.create(workflowRuns, workflowRun("waiting", { build: job([writing("y-waiting")]), gate }));
