@@ -154,6 +154,23 @@ test.concurrent("nothing is deleted if one of the names is rejected", slow, asyn
   });
 });
 
+test.concurrent("a job continues without the deleted artifacts of its finished steps", slow, async ({ expect }) => {
+  const artifacts = [{ from: "jobs.build.artifacts.z-kept", path: "in" }];
+  const steps = [{ artifacts, run: "true" }, { run: "cat in && test -f fixed" }];
+  const jobs = {
+    build: job([writing("z-kept")], { "runs-on": "unchanged" }),
+    deploy: job(steps, { needs: "build", "runs-on": "unchanged" }),
+  };
+  await cluster.create(workflowRuns, workflowRun("continued", jobs));
+  await ended("continued");
+  await krt("artifact delete continued");
+  await expect.poll(() => stored("z-kept"), polling).toEqual([]);
+  await krt("workflow exec continued -- touch fixed");
+
+  expect(await krt("workflow retry continued --from-failed-step")).toMatchObject({ code: 0 });
+  expect((await ended("continued", 2)).status?.phase).toBe("Succeeded");
+});
+
 test.concurrent("a waiting run keeps its artifacts, while those of a finished Run expire", slow, async ({ expect }) => {
   const gate = job([{ name: "ask", suspend: {} }], { needs: "build" });
   await cluster.create(workflowRuns, workflowRun("waiting", { build: job([writing("y-waiting")]), gate }));

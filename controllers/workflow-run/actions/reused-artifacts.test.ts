@@ -80,6 +80,31 @@ test("a Retry is rejected if a job could silently miss the artifacts of an adopt
   expect(preview({ phase: "Skipped", reason: "LeftOut" }, action({})).reason).toBeUndefined();
 });
 
+const old = downloading("jobs.build.artifacts.old");
+const plain: StepSpec = { run: "true" };
+
+test.each<[string, StepSpec, StepSpec, Partial<JobSpec>, string | undefined]>([
+  ["a kept step", old, plain, {}, undefined],
+  ["the action in a kept step", action({ name: "old" }), plain, {}, undefined],
+  ["the failed step", plain, old, {}, "ArtifactExpired"],
+  ["a kept step that the job's retry can repeat", old, plain, { retry: { attempts: 2 } }, "ArtifactExpired"],
+])("a Retry from the failed step, with an expired artifact for %s", (_, first, second, more, reason) => {
+  const steps = [
+    { ...first, id: "first" },
+    { ...second, id: "second" },
+  ];
+  const deploy: JobStatus = {
+    phase: "Failed",
+    savedFiles: "archive",
+    steps: [
+      { name: "first", phase: "Succeeded", runName: "first" },
+      { name: "second", phase: "Failed", runName: "second" },
+    ],
+  };
+  const run = target({ build: job(), deploy: { ...job(["build"]), steps, ...more } }, { build: produced, deploy });
+  expect(previewRetry(run, { fromFailedStep: true }, now).reason).toBe(reason);
+});
+
 test("a Skip is rejected if a dependent job needs an expired artifact", () => {
   const jobs = { build: job(), test: job(), deploy: job(["build", "test"], downloading("jobs.build.artifacts.old")) };
   const run = target(jobs, {

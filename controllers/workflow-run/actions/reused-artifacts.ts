@@ -6,6 +6,8 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { ReusedArtifact, ReusedArtifacts } from "#machines/workflow-action/expired-artifacts.ts";
 import { type ArtifactUse, artifactUses, useOf } from "#workflows/artifacts/artifact-uses.ts";
+import { instanceKey } from "#workflows/matrix/matrix.ts";
+import type { JobPlan } from "#workflows/plan.ts";
 import { instanceKeys } from "#workflows/retry/retry-set.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { memberOf } from "#workflows/values/values.ts";
@@ -30,12 +32,24 @@ function* reusedIn(attempt: AttemptPlan, lifetime: ArtifactLifetime): Generator<
         yield { name: ref.name, state: artifactState(ref, lifetime, now), consumer, producer: use.producer };
     }
   }
-  for (const job of plan.jobs.values()) if (set.has(job.id)) yield* reusedBy(job.id, artifactUses(job));
+  for (const job of plan.jobs.values())
+    if (set.has(job.id)) yield* reusedBy(job.id, artifactUses(withoutKeptSteps(job, attempt)));
   for (const [id, child] of attempt.keptCalls) {
     const [caller = id] = id.split(".");
     for (const reused of reusedIn(child, lifetime))
       yield { ...reused, consumer: `${id}/${reused.consumer}`, producer: caller };
   }
+}
+
+/** Removes the steps that no instance of a job will run again. A job's own `retry` would repeat every step. */
+function withoutKeptSteps(job: JobPlan, { context, keptSteps }: AttemptPlan): JobPlan {
+  if (job.work.kind !== "steps" || job.retry !== undefined) return job;
+
+  const rerun = context.set.get(job.id) ?? "all";
+  const ids = rerun === "all" ? [job.id] : rerun.flatMap(({ runs }, index) => (runs ? instanceKey(job.id, index) : []));
+  const isKept = (index: number): boolean =>
+    ids.length > 0 && ids.every((id) => (keptSteps.get(id)?.steps[index]?.phase ?? "Waiting") !== "Waiting");
+  return { ...job, work: { ...job.work, steps: job.work.steps.filter(({ index }) => !isKept(index)) } };
 }
 
 /** Returns the artifacts of a job that the next attempt does not produce again. */

@@ -53,7 +53,9 @@ function expectedResult({ kind, download, obstacle, artifact }: Features, reques
   // Only the key `artifacts` names a producer, and the results of a Batch from 0.4.0 do not expire.
   if (download === "dist" && kind !== "github" && !isAdopted && artifact === "without its Run")
     return "ArtifactMissing";
-  if (["dist", "anything"].includes(download) && kind !== "batch" && artifact === "expired") return "ArtifactExpired";
+  // Only the first step downloads, and a Retry from the failed step keeps that step.
+  const isDownloaded = request === "Retry" && ["dist", "anything"].includes(download);
+  if (isDownloaded && kind !== "batch" && artifact === "expired") return "ArtifactExpired";
 
   const isIgnored = obstacle === "later step" && request === "ignore cleanup" && kind !== "github";
   return request === "Retry" || obstacle === "none" || isIgnored ? ["use"] : "CannotContinueJob";

@@ -175,10 +175,11 @@ interface Download {
 /** Follows "Expired artifacts". */
 function lostArtifactsOf(program: Program, attempt: NextAttempt, objects: StoredObjects): LostArtifact[] {
   const own = reopenedJobs(attempt).flatMap(([consumer, spec]) =>
-    neededDownloads(program, attempt.old, consumer, spec).flatMap(({ producer, pattern, seesCalledRuns }) =>
-      keptArtifacts(attempt, producer, seesCalledRuns, objects).flatMap(({ name, loss }) =>
-        loss && matchesGlob(name, pattern) ? { name, loss, consumer, producer } : [],
-      ),
+    neededDownloads(program, attempt.old, consumer, remainingWork(attempt, consumer, spec)).flatMap(
+      ({ producer, pattern, seesCalledRuns }) =>
+        keptArtifacts(attempt, producer, seesCalledRuns, objects).flatMap(({ name, loss }) =>
+          loss && matchesGlob(name, pattern) ? { name, loss, consumer, producer } : [],
+        ),
     ),
   );
   const nested = attempt.jobs.flatMap(({ id, job, keptCall }) =>
@@ -189,6 +190,17 @@ function lostArtifactsOf(program: Program, attempt: NextAttempt, objects: Stored
     })),
   );
   return [...own, ...nested];
+}
+
+/** Returns a job with only the steps that can run in the next attempt. */
+function remainingWork({ jobs }: NextAttempt, id: string, spec: JobSpec): JobSpec {
+  const members = jobs.filter(({ job, fate }) => job === id && fate === "reopened");
+  if (spec.steps === undefined || spec.retry !== undefined || members.length === 0) return spec;
+
+  const steps = spec.steps.filter(({ id: step = "" }) =>
+    members.some(({ keptSteps }) => keptSteps?.[step] === undefined || keptSteps[step].isInterrupted),
+  );
+  return { ...spec, steps };
 }
 
 function neededDownloads(program: Program, { workflow }: StoredRun, id: string, spec: JobSpec): Download[] {
