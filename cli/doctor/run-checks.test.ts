@@ -100,6 +100,37 @@ test.each<[typeof healthyCluster, string[]]>([
   expect(await findings(change)).toEqual(expected);
 });
 
+const pendingClaim = (replicas: number, storageClassName?: string, phase = "Pending") => ({
+  "/runtimes": {
+    metadata: {},
+    items: [
+      {
+        metadata: { name: "bash", namespace: "default" },
+        spec: { template: { spec: {} }, artifactStore: { filesystem: { volumeClaimName: "artifacts" } } },
+        status: { replicas },
+      },
+    ],
+  },
+  "/persistentvolumeclaims/artifacts": { spec: { storageClassName }, status: { phase } },
+  "/storageclasses/late": { volumeBindingMode: "WaitForFirstConsumer" },
+  "/storageclasses/early": { volumeBindingMode: "Immediate" },
+});
+const localCluster = { "/apis": { groups: [] } };
+
+test.each([
+  ["waits for the first Pod", pendingClaim(0, "late"), false],
+  ["is on a local cluster without Pods", { ...pendingClaim(0), ...localCluster }, false],
+  ["is on a local cluster whose Pod is starting", { ...pendingClaim(1), ...localCluster }, false],
+  ["keeps a Pod waiting", pendingClaim(1, "late"), true],
+  ["should have been bound immediately", pendingClaim(0, "early"), true],
+  ["has a missing StorageClass", pendingClaim(0, "missing"), true],
+  ["has no StorageClass", pendingClaim(0), true],
+  ["has lost its volume", pendingClaim(0, "late", "Lost"), true],
+])("an unbound claim is reported only if it is a problem: it %s", async (_, change, isReported) => {
+  const found = (await findings(change)).filter((line) => line.startsWith("warning storage"));
+  expect(found).toHaveLength(isReported ? 1 : 0);
+});
+
 const server = (component: string, ...args: string[]) => ({
   ...deployment("1.0.0")(component),
   spec: { replicas: 1, template: { spec: { containers: [{ args }] } } },

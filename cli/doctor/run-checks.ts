@@ -43,7 +43,7 @@ export async function* runChecks(context: CheckContext): AsyncGenerator<Finding 
       "included store": includedStores,
     }),
     webhook,
-    storage,
+    storage: () => storage(context, isInstalled),
     "saved workspaces": saves,
     archive,
     Runtimes: pools,

@@ -115,15 +115,36 @@ export const runtimeClasses: Check = async (context) => {
   return findings;
 };
 
-export const storage: Check = async (context) => {
+/** @param bindsClaims false for a local cluster, whose claims stay Pending */
+export async function storage(context: CheckContext, bindsClaims: boolean): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
-  for (const runtime of await allRuntimes(context)) findings.push(...(await storeFindings(context, runtime)));
+  for (const runtime of await allRuntimes(context))
+    findings.push(...(await storeFindings(context, runtime, bindsClaims)));
   return orOk(findings, "all PersistentVolumeClaims and Secrets for artifact stores exist");
-};
+}
+
+interface Claim {
+  readonly spec?: { readonly storageClassName?: string };
+  readonly status?: { readonly phase?: string };
+}
+
+/** A user who cannot read the StorageClass gets no warning, because nothing shows that the claim has a problem. */
+async function waitsForFirstConsumer(context: CheckContext, { spec }: Claim): Promise<boolean> {
+  if (!spec?.storageClassName) return false;
+  const path = `/apis/storage.k8s.io/v1/storageclasses/${encodeURIComponent(spec.storageClassName)}`;
+  try {
+    const storageClass = await ignoreNotFound(read<{ volumeBindingMode?: string }>(context, path));
+    return storageClass?.volumeBindingMode === "WaitForFirstConsumer";
+  } catch (error) {
+    if (isForbidden(error)) return true;
+    throw error;
+  }
+}
 
 async function storeFindings(
   context: CheckContext,
   { metadata: { namespace, name }, spec, status }: Runtime,
+  bindsClaims: boolean,
 ): Promise<Finding[]> {
   const { filesystem, s3 } = spec.artifactStore ?? {};
   const ownerSuffix = `of Runtime ${namespace}/${name}`;
@@ -141,7 +162,7 @@ async function storeFindings(
   if (filesystem === undefined) return [];
   const claim = filesystem.volumeClaimName;
   const found = await ignoreNotFound(
-    read<{ status?: { phase?: string } }>(context, `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${claim}`),
+    read<Claim>(context, `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${claim}`),
   );
   if (found === undefined)
     return [
@@ -151,13 +172,13 @@ async function storeFindings(
       ),
     ];
   const { phase = "Bound" } = found.status ?? {};
-  // A ready Pod has mounted the claim, whatever its phase. A local cluster never binds claims.
-  return phase === "Bound" || (status?.readyReplicas ?? 0) > 0
-    ? []
-    : [
-        warning(
-          `PersistentVolumeClaim ${claim} ${ownerSuffix} is ${phase}`,
-          `kubectl -n ${namespace} describe pvc ${claim}`,
-        ),
-      ];
+  // A ready Pod has mounted the claim, whatever its phase.
+  if (!bindsClaims || phase === "Bound" || (status?.readyReplicas ?? 0) > 0) return [];
+  if (phase === "Pending" && !status?.replicas && (await waitsForFirstConsumer(context, found))) return [];
+  return [
+    warning(
+      `PersistentVolumeClaim ${claim} ${ownerSuffix} is ${phase}`,
+      `kubectl -n ${namespace} describe pvc ${claim}`,
+    ),
+  ];
 }
