@@ -1,4 +1,6 @@
+import { callerOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isGithubRun } from "#api/workflows/reuse-command.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";
 import { noneUsed } from "#sdk/workflows/used-runs.ts";
@@ -10,7 +12,7 @@ import { clusterWords } from "./options.ts";
 /** Each candidate costs a request, and a matrix can have thousands of failed instances. */
 const maxCandidates = 8;
 
-/** Offers a shell in the first job whose program has failed, and that still has its files. */
+/** Offers a shell in the first job whose program has failed, and that still has its files. Also offers a Retry. */
 export async function debugHint(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
   const { phase, jobs = {} } = run.status ?? {};
   const id = phase === "Failed" ? await firstJobWithFiles(run, cluster) : undefined;
@@ -18,9 +20,15 @@ export async function debugHint(run: WorkflowRun, cluster: ClusterContext): Prom
 
   const { env, flags = {}, namespace } = cluster;
   const failed = Object.values(jobs).filter((each) => each.phase === "Failed" && each.instances === undefined);
-  const words = [run.metadata.name, ...(failed.length > 1 ? ["--job", id] : []), ...clusterWords(flags, namespace)];
-  const command = `${env.invokedAs} workflow exec ${words.map(shellArgument).join(" ")}`;
-  return [printable(`To debug job ${id} in a shell, use \`${command}\`.`)];
+  const command = (verb: string, options: readonly string[]): string => {
+    const words = [run.metadata.name, ...options, ...clusterWords(flags, namespace)];
+    return `\`${env.invokedAs} workflow ${verb} ${words.map(shellArgument).join(" ")}\``;
+  };
+  const lines = [`To debug job ${id} in a shell, use ${command("exec", failed.length > 1 ? ["--job", id] : [])}.`];
+  // A child run cannot be retried, and the last steps of a GitHub job usually prevent it from continuing.
+  if (callerOf(run) === undefined && !isGithubRun(run))
+    lines.push(`To continue with the same code, use ${command("retry", ["--from-failed-step"])}.`);
+  return lines.map((line) => printable(line));
 }
 
 async function firstJobWithFiles(run: WorkflowRun, cluster: ClusterContext): Promise<string | undefined> {

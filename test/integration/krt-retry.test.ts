@@ -57,7 +57,7 @@ test("get and explain show the error of a failed step, or its exit code if the l
   await cluster.create(workflowRuns, workflowRun("red", { unit: { "runs-on": "bash", steps } }));
   await untilPhase("red", "Failed");
   expect((await krt("workflow", "get", "red")).out).toMatch(
-    /\n\nunit\/work failed: wrong total\n {2}end of stdout: 150\n\nTo debug job unit .*\nAfter you fix the cause.*\n.* --reuse .*\n$/,
+    /\n\nunit\/work failed: wrong total\n {2}end of stdout: 150\n\nTo debug job unit .*\n.* retry red .*--from-failed-step.*\nAfter you fix the cause.*\n.* --reuse .*\n$/,
   );
   const { out } = await krt("explain", "wfr", "red");
   expect(out).toContain("\nunit/work failed: wrong total\n");
@@ -70,7 +70,7 @@ test("get and explain show the error of a failed step, or its exit code if the l
     .toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /\n\nunit\/work failed: exit code 1\n\nTo debug job unit .*\nAfter you fix the cause.*\n.* --reuse .*\n$/,
+        /\n\nunit\/work failed: exit code 1\n\nTo debug job unit .*\n.* retry red .*--from-failed-step.*\nAfter you fix the cause.*\n.* --reuse .*\n$/,
       ),
       err: expect.stringContaining("the log of a failed step could not be read"),
     });

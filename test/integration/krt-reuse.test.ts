@@ -66,7 +66,9 @@ test("an author edits a draft until it passes, always with the same command", as
   expect(await ran()).toEqual(["load", "report"]);
 
   expect(first.out).toContain(
-    `To debug job report in a shell, use \`krt workflow exec draft-1 -n ${namespace}\`.\nAfter you fix the cause, keep`,
+    `To debug job report in a shell, use \`krt workflow exec draft-1 -n ${namespace}\`.\n` +
+      `To continue with the same code, use \`krt workflow retry draft-1 --from-failed-step -n ${namespace}\`.\n` +
+      "After you fix the cause, keep",
   );
 
   const mistakes = {
