@@ -8,6 +8,7 @@ import type { ReusedArtifact, ReusedArtifacts } from "#machines/workflow-action/
 import { type ArtifactUse, artifactUses, useOf } from "#workflows/artifacts/artifact-uses.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
 import type { JobPlan } from "#workflows/plan.ts";
+import type { Rerun } from "#workflows/retry/retry-set.ts";
 import { instanceKeys } from "#workflows/retry/retry-set.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { memberOf } from "#workflows/values/values.ts";
@@ -32,8 +33,10 @@ function* reusedIn(attempt: AttemptPlan, lifetime: ArtifactLifetime): Generator<
         yield { name: ref.name, state: artifactState(ref, lifetime, now), consumer, producer: use.producer };
     }
   }
-  for (const job of plan.jobs.values())
-    if (set.has(job.id)) yield* reusedBy(job.id, artifactUses(withoutKeptSteps(job, attempt)));
+  for (const job of plan.jobs.values()) {
+    const rerun = set.get(job.id);
+    if (rerun !== undefined) yield* reusedBy(job.id, artifactUses(withoutKeptSteps(job, rerun, attempt)));
+  }
   for (const [id, child] of attempt.keptCalls) {
     const [caller = id] = id.split(".");
     for (const reused of reusedIn(child, lifetime))
@@ -42,10 +45,9 @@ function* reusedIn(attempt: AttemptPlan, lifetime: ArtifactLifetime): Generator<
 }
 
 /** Removes the steps that no instance of a job will run again. A job's own `retry` would repeat every step. */
-function withoutKeptSteps(job: JobPlan, { context, keptSteps }: AttemptPlan): JobPlan {
+function withoutKeptSteps(job: JobPlan, rerun: Rerun, { keptSteps }: AttemptPlan): JobPlan {
   if (job.work.kind !== "steps" || job.retry !== undefined) return job;
 
-  const rerun = context.set.get(job.id) ?? "all";
   const ids = rerun === "all" ? [job.id] : rerun.flatMap(({ runs }, index) => (runs ? instanceKey(job.id, index) : []));
   const isKept = (index: number): boolean =>
     ids.length > 0 && ids.every((id) => (keptSteps.get(id)?.steps[index]?.phase ?? "Waiting") !== "Waiting");

@@ -295,6 +295,7 @@ const lostWorkspaces: readonly WorkspaceCase[] = [
   { object: { metadata: { deletionTimestamp }, status: { phase: "Bound" } } },
   { object: { status: { phase: "Released" } } },
   { object: { status: { phase: "Lost" } } },
+  { object: { status: { phase: "Lost", save: { error: "the store is full", failures: 1 } } } },
   { object: { status: { phase: "Pending" } } },
   { object: { status: { phase: "Pending", save: { request: "save" } } } },
 ] as WorkspaceCase[];
