@@ -143,6 +143,8 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     const contexts = { ...whole.contexts, matrix, strategy: { "job-index": index, "job-total": results.length } };
     run.applied.add(index < limit ? "matrix: runs" : "matrix: max-parallel");
     const key = instanceKey(id, matrix);
+    // Like a job with steps, such an instance waits for a Resume before its inputs are resolved.
+    if (job.steps !== undefined) yield anyOf(isCancelled, canStartWork(run));
 
     const result = yield* runInstance({ ...whole, key, contexts, isCancelled, isHeld, limits });
     const isFailFastVictim = failedFast && !result.isReplaced && ["Cancelled", "Skipped"].includes(result.phase);

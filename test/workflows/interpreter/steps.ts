@@ -175,7 +175,7 @@ function* runAction(scope: StepScope, step: StepSpec, kept: Result["steps"]): Ta
   if (args === undefined) return { phase: "Failed" };
   const contexts = { run: scope.contexts.run, inputs: resolveInputs(action, args) };
   const env = { ...scope.env, ...renderEnv(action.env, contexts) };
-  const timeout = run.time.after(timeoutOf(step));
+  const timeout = run.time.timeout(timeoutOf(step));
   let wasCancelled = false;
   const hasTimedOut = () => {
     wasCancelled ||= !timeout() && scope.isCancelled();
