@@ -23,10 +23,7 @@ export function observeQueue(context: JobContext, job: JobFields): QueueFacts | 
   const run = runOf(context, step);
   const queuedSince = parseTime(job.queuedSince);
   if (step === undefined || run === undefined || !isActive(step) || hasHadPod(context, run)) {
-    if (queuedSince === undefined) return undefined;
-    // The start time comes from the clock of another node.
-    const start = parseTime(run?.status?.startTime) ?? now;
-    return { waitsFor: "Nothing", since: start > queuedSince ? Math.min(now, start) : now };
+    return queuedSince === undefined ? undefined : { waitsFor: "Nothing", since: waitEndedAt(run, queuedSince, now) };
   }
   if (queuedSince !== undefined) return { waitsFor: waitOf(context, run), since: waitBeganAt(run, now) };
   // A short wait is not worth a status write, so the wait is recorded together with the existence of the Run.
@@ -84,6 +81,15 @@ function stepsOfAttempt(job: JobFields): StepStatus[] {
 /** `creationTimestamp` has only whole seconds, and this process may have started long after the Run was created. */
 const createdAt = (context: JobContext, run: Run): number =>
   Math.min(firstSeen(context, run), (parseTime(run.metadata.creationTimestamp) ?? context.now) + recordChildAfterMs);
+
+/** Clocks that are synchronized differ by less than this. */
+const maxSkewMs = 5000;
+
+/** The Run's start time comes from the clock of another node, but is better than the time of a stalled watch. */
+function waitEndedAt(run: Run | undefined, queuedSince: number, now: number): number {
+  const start = parseTime(run?.status?.startTime) ?? now;
+  return start > queuedSince - maxSkewMs ? Math.min(now, Math.max(start, queuedSince)) : now;
+}
 
 /** A stalled watch can show a Run's return from a Pod so late that the step has run in the meantime. */
 function waitBeganAt({ status }: Run, now: number): number {

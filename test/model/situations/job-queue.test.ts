@@ -179,13 +179,16 @@ testCombinations(
 
 testCombinations(
   "when a wait ended, even if the node's clock is wrong",
-  { startedMsAgo: [5000, 4000, 3999, -1000], phase: ["Running", "Suspended", "Stopping"] },
+  { startedMsAgo: [9000, 8999, 4000, 3999, -1000], phase: ["Running", "Suspended", "Stopping"] },
   ({ startedMsAgo, phase }) => {
     const run = ownedRun("r", { phase: "Running", attempt: 1, startTime: ago(startedMsAgo) });
+
+    // A start long before the wait, or in the future, shows that the node's clock is useless.
+    const endedMsAgo = startedMsAgo === 9000 || startedMsAgo < 0 ? 0 : Math.min(startedMsAgo, 4000);
     return {
       status: { ...running, phase, queuedSince: ago(4000), steps: [current] },
       objects: { plan, observed: { runs: new Map([["r", run]]) } },
-      reports: { QUEUE_SEEN: { waitsFor: "Nothing", since: startedMsAgo === 3999 ? now - 3999 : now } },
+      reports: { QUEUE_SEEN: { waitsFor: "Nothing", since: now - endedMsAgo } },
     };
   },
 );
