@@ -99,7 +99,8 @@ export function autoscalingRules(cluster: SimulatedCluster, report: Report, node
       .filter(({ metadata }) => metadata.annotations?.[annotations.deletionCost]);
     for (const pod of leaving) {
       // Except on a cordoned node, the workspaces of finished jobs are released before their Pod is removed.
-      const work = isMarkedAsCordoned(pod)
+      const isOnCordonedNode = isMarkedAsCordoned(pod) || pod.metadata.annotations?.[annotations.cordonedAt];
+      const work = isOnCordonedNode
         ? workOn(cluster, pod)
         : [...runsOn(cluster, pod), ...unsavedWorkspacesOn(cluster, pod)];
       const names = work.map(({ metadata }) => metadata.name).join();
