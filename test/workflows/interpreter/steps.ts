@@ -36,6 +36,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
   // The first cause for ending early determines the result.
   let ending: Phase | undefined;
   let ignoresStop = false;
+  let lacksWorkspace = false;
   const isEnding = () => {
     if (ignoresStop) return false;
     ending ??= scope.hasTimedOut() ? "Failed" : scope.isCancelled() ? "Cancelled" : undefined;
@@ -128,7 +129,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
   function* runOrSkip(step: StepSpec, earlier: Result | undefined, addedMs: number): Task<boolean> {
     const id = required(step.id);
     const isWanted = () => !isAborted() && holds(step.if, contexts(), status());
-    const canCleanUp = () => !step.suspend && Object.values(steps).some(({ phase }) => phase !== "Skipped");
+    const hasStarted = () => Object.values(steps).some(({ phase }) => phase !== "Skipped");
+    const canCleanUp = () => !step.suspend && hasStarted() && !lacksWorkspace;
     const isSkipped = () => !isWanted() || (isEnding() && !canCleanUp());
     yield canStartWork(run);
     extendCleanup(addedMs);
@@ -143,6 +145,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
     const isCancelled = () => isEnding() && !isWanted();
     const hasTimedOut = () => isCancelled() && ending === "Failed";
     const wasEnding = isEnding();
+    const startedAt = run.time.now;
     const result: StepResult = step.suspend
       ? yield* runGate(run, id, step.suspend, isEnding)
       : yield* runStep(
@@ -150,6 +153,10 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
           step,
           earlier?.steps,
         );
+
+    // A job that is cancelled at the moment when it begins with a gate has not created its workspace.
+    const isFirstOfJob = scope.jobStatus === undefined && !hasStarted();
+    lacksWorkspace ||= isFirstOfJob && step.suspend !== undefined && isEnding() && run.time.now === startedAt;
 
     steps[id] = { ...result, isTolerated: render(step["continue-on-error"], contexts()) === "true" };
     if (result.phase === "Failed" && steps[id].isTolerated) run.applied.add("step: continue-on-error");
