@@ -39,7 +39,10 @@ export function* unsuccessfulJobs(context: AttemptContext): Generator<Unsuccessf
     const rerun = set.get(name);
     if (rerun === undefined) continue;
     const reopenedAncestor = [...job.needs, ...job.ancestors].find((need) => set.has(need));
-    if (reopenedAncestor === undefined && (isNowExcluded(job, jobs, values) || isNowEmpty(job, context))) continue;
+    // After a Skip, single instances run again even if the condition of their matrix has become false.
+    const isExcluded = rerun === "all" && isNowExcluded(job, jobs, values);
+    if (reopenedAncestor === undefined && (isExcluded || isNowEmpty(job, context))) continue;
+
     const reopenedNeed = reopenedAncestor ?? (dependsOnNewCommit(job, context) ? sourceJobId : undefined);
     const isWholeMatrixReopened = job.strategy !== undefined && rerun === "all";
     const cleanup = {
