@@ -63,11 +63,14 @@ export function autoscalingRules(cluster: SimulatedCluster, report: Report, node
   /** The last version of every Pod, by UID. */
   const knownPods = new Map<string, Pod>();
 
-  /** Counts the Pods that get a replacement beyond the maximum. A delayed controller can act on an earlier cordon. */
+  /** A delayed controller can act on an earlier cordon. */
+  const seemsCordoned = (pod: Pod) =>
+    cluster.faults.hasDisturbedControlPlane ? nodes?.wasCordoned(pod) : nodes?.isCordoned(pod);
+
+  /** Counts the Pods that get a replacement beyond the maximum. */
   function cordonedPodsOf(set: ReplicaSet): number {
-    const cordoned = cluster.faults.hasDisturbedControlPlane
-      ? [...knownPods.values()].filter((pod) => nodes?.wasCordoned(pod))
-      : cluster.objects(pods).filter((pod) => nodes?.isCordoned(pod));
+    const known = cluster.faults.hasDisturbedControlPlane ? [...knownPods.values()] : cluster.objects(pods);
+    const cordoned = known.filter(seemsCordoned);
     const marked = cluster.objects(pods).filter(isMarkedAsCordoned);
     return new Set([...cordoned, ...marked].filter((pod) => isIn(set, pod)).map(({ metadata }) => metadata.uid)).size;
   }
@@ -99,7 +102,7 @@ export function autoscalingRules(cluster: SimulatedCluster, report: Report, node
       .filter(({ metadata }) => metadata.annotations?.[annotations.deletionCost]);
     for (const pod of leaving) {
       // Except on a cordoned node, the workspaces of finished jobs are released before their Pod is removed.
-      const isOnCordonedNode = isMarkedAsCordoned(pod) || pod.metadata.annotations?.[annotations.cordonedAt];
+      const isOnCordonedNode = isMarkedAsCordoned(pod) || seemsCordoned(pod);
       const work = isOnCordonedNode
         ? workOn(cluster, pod)
         : [...runsOn(cluster, pod), ...unsavedWorkspacesOn(cluster, pod)];
