@@ -1,6 +1,6 @@
 /**
  * Restores the saved files of a finished job for a user's Run, such as a command of `krt workflow exec`. Admission has
- * checked that Run's `use` permission. The files take the same path as those of a running job:
+ * checked that Run's `use` permission. The restore has the same stages as the move of a running job:
  *
  * 1. The job records the archive, and a follow-up deletes the saved workspace.
  * 2. A follow-up creates the workspace again from the archive, with a TTL. The waiting Run chooses its Pod.
