@@ -19,7 +19,6 @@ test("omitted flags have defaults", () => {
     },
     workspaceTtlSeconds: 3600,
     actionTtlSeconds: 86_400,
-    deprecatedFields: "honour",
   });
 });
 
@@ -32,9 +31,8 @@ test("every flag can be set", () => {
     "--workspace-ttl=90s",
     "--artifact-sweep-interval=10m",
     "--action-ttl=2h",
-    "--deprecated-spec-fields=ignore",
   ];
-  const { pool, workspaceTtlSeconds, actionTtlSeconds, deprecatedFields } = parseFlags(args, env);
+  const { pool, workspaceTtlSeconds, actionTtlSeconds } = parseFlags(args, env);
   expect(pool.sweepIntervalMs).toBe(600_000);
   expect(pool.cluster).toEqual({
     imagePullPolicy: "Never",
@@ -44,7 +42,6 @@ test("every flag can be set", () => {
   });
   expect(workspaceTtlSeconds).toBe(90);
   expect(actionTtlSeconds).toBe(7200);
-  expect(deprecatedFields).toBe("ignore");
 });
 
 test("the latest runs of Workflows are part of a retention only if it has a limit", () => {

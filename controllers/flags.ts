@@ -26,8 +26,6 @@ export interface ControllerFlags {
   };
   /** The TTL that a job's workspace gets when the job ends, in seconds. */
   readonly workspaceTtlSeconds: number;
-  /** Whether spec.shutdown, and changes of spec.suspend after the start, are obeyed. */
-  readonly deprecatedFields: "honour" | "ignore";
   /** How long a WorkflowAction is kept after it has been processed, in seconds. */
   readonly actionTtlSeconds: number;
   readonly archive?: ArchiveSettings;
@@ -66,7 +64,6 @@ export function parseFlags(
     "retention-max-objects",
     "retention-runs-per-workflow",
     "tracing-endpoint",
-    "deprecated-spec-fields",
   ] as const;
   const values = parseStrings(component, names, args);
   const isSet = (name: keyof typeof values) =>
@@ -105,10 +102,6 @@ export function parseFlags(
       },
     },
     workspaceTtlSeconds: seconds("workspace-ttl", values["workspace-ttl"] ?? "1h"),
-    deprecatedFields: choiceFlag(component, "deprecated-spec-fields", values["deprecated-spec-fields"] ?? "honour", [
-      "honour",
-      "ignore",
-    ]),
     actionTtlSeconds: seconds("action-ttl", values["action-ttl"] ?? "24h"),
   };
 }

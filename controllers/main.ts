@@ -35,7 +35,7 @@ export async function main(args: readonly string[]): Promise<void> {
         { ...deps, archive, tally, onPass: (controller, ms) => passes.observe({ controller }, ms / 1000) },
         {
           pool: { ...flags.pool, clusterUid: system.metadata.uid },
-          workflow: { workspaceTtlSeconds: flags.workspaceTtlSeconds, deprecatedFields: flags.deprecatedFields },
+          workflow: { workspaceTtlSeconds: flags.workspaceTtlSeconds },
           actions: { ttlSeconds: flags.actionTtlSeconds },
           archive: flags.archive,
           retention: flags.retention,

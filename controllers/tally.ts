@@ -4,7 +4,6 @@ import type { Metric, Sample } from "#process/metrics.ts";
 const counters = {
   workflow_actions_total:
     "Number of completed WorkflowActions, by action and outcome. For a rejected action, the outcome is the reason.",
-  deprecated_fields_total: "Number of objects that used a deprecated field.",
 } as const;
 export type Counter = keyof typeof counters;
 

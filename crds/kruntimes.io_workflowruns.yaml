@@ -863,10 +863,10 @@ spec:
                   format: int32
                   minimum: 0
                 suspend:
-                  description: If true, the run starts suspended. A later change acts as one Suspend or Resume, but is deprecated in favor of a WorkflowAction. `status.suspended` has the current state.
+                  description: If true, the run starts suspended. To suspend or resume a run later, create a WorkflowAction. `status.suspended` has the current state.
                   type: boolean
                 shutdown:
-                  description: Stops or terminates the run. Deprecated in favor of a WorkflowAction, which records its user and reports a result. `status.shutdown` has the current state.
+                  description: Has no effect. To stop or terminate a run, create a WorkflowAction. `status.shutdown` has the current state.
                   type: string
                   enum:
                     - Stop
@@ -1174,10 +1174,10 @@ spec:
                   description: True if only the calling run has requested the shutdown, for example because of `fail-fast`. A Stop, a Terminate or a replacement of this run removes the field, and no caller's `retry` then repeats the run.
                   type: boolean
                 observedSpecSuspend:
-                  description: Value of `spec.suspend` that the controller last applied.
+                  description: True once the controller has applied `spec.suspend`.
                   type: boolean
                 observedSpecShutdown:
-                  description: Value of `spec.shutdown` that the controller last applied.
+                  description: Set only on a stored run that `spec.shutdown` stopped, which was possible up to release 0.6.0.
                   type: string
                   enum:
                     - Stop

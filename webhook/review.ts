@@ -7,6 +7,7 @@ import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import { checkBatch, checkChunkOwner } from "./batch.ts";
 import { allOf, type Check, onCreate, type Review, type ReviewDeps } from "./check.ts";
 import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
+import { warnOfInertFields } from "./inert-fields.ts";
 import { checkRetryArtifacts, checkRunArtifacts } from "./input-artifacts.ts";
 import { checkIsolatedWorkspace } from "./isolated-workspace.ts";
 import { checkLostInputs, checkLostRetryInputs, checkLostWorkflowInputs } from "./lost-artifacts.ts";
@@ -33,12 +34,9 @@ const checks: Partial<Record<Kind, Check<never>>> = {
     (request.operation === "UPDATE" ? checkSave : onCreate(checkIsolatedWorkspace, checkRestore))(request, deps),
   Workflow: allOf(checkWorkflowSource, checkWorkflow),
   Action: checkAction,
-  WorkflowRun: onCreate(
-    checkReuse,
-    checkRunArtifacts,
-    checkLostWorkflowInputs,
-    checkSubmittedSources,
-    checkWorkflowRun,
+  WorkflowRun: allOf(
+    warnOfInertFields,
+    onCreate(checkReuse, checkRunArtifacts, checkLostWorkflowInputs, checkSubmittedSources, checkWorkflowRun),
   ),
   WorkflowAction: onCreate(checkRetryArtifacts, checkLostRetryInputs, checkWorkflowAction),
 };

@@ -98,13 +98,13 @@ export const WorkflowRunSpec = Type.Object(
     suspend: Type.Optional(
       Type.Boolean({
         description:
-          "If true, the run starts suspended. A later change acts as one Suspend or Resume, but is deprecated in favor of a WorkflowAction. `status.suspended` has the current state.",
+          "If true, the run starts suspended. To suspend or resume a run later, create a WorkflowAction. `status.suspended` has the current state.",
       }),
     ),
     shutdown: Type.Optional(
       Enum(["Stop", "Terminate"], {
         description:
-          "Stops or terminates the run. Deprecated in favor of a WorkflowAction, which records its user and reports a result. `status.shutdown` has the current state.",
+          "Has no effect. To stop or terminate a run, create a WorkflowAction. `status.shutdown` has the current state.",
       }),
     ),
   },
@@ -573,10 +573,12 @@ export const WorkflowRunStatus = Type.Object(
       }),
     ),
     observedSpecSuspend: Type.Optional(
-      Type.Boolean({ description: "Value of `spec.suspend` that the controller last applied." }),
+      Type.Boolean({ description: "True once the controller has applied `spec.suspend`." }),
     ),
     observedSpecShutdown: Type.Optional(
-      Enum(["Stop", "Terminate"], { description: "Value of `spec.shutdown` that the controller last applied." }),
+      Enum(["Stop", "Terminate"], {
+        description: "Set only on a stored run that `spec.shutdown` stopped, which was possible up to release 0.6.0.",
+      }),
     ),
     appliedActions: Type.Optional(
       ListMap(

@@ -542,10 +542,6 @@ const event = {
     "Parts of the WorkflowRun were deleted before it was archived.",
     "See the Event's message for the missing parts, and do not delete the Runs of a WorkflowRun separately.",
   ],
-  DeprecatedField: [
-    "Someone set spec.suspend or spec.shutdown after the WorkflowRun had started, which is deprecated.",
-    "Create a WorkflowAction instead, for example with krt workflow suspend NAME.",
-  ],
   WorkflowActionApplied: ["A WorkflowAction was applied to the WorkflowRun.", "No action is needed."],
   WorkflowActionSucceeded: ["The WorkflowAction succeeded.", "No action is needed."],
   WorkflowActionFailed: ["The WorkflowAction was rejected.", "Look up the reason at the start of the Event's message."],

@@ -93,9 +93,6 @@ controller:
   artifactSweepInterval: 1h
   # How long a WorkflowAction is kept after it has been processed.
   actionTTL: 24h
-  # How to handle two deprecated ways to control a WorkflowRun: setting `spec.shutdown`, and changing `spec.suspend` after the
-  # start. Use `honour` to apply them, or `ignore` to ignore them.
-  deprecatedSpecFields: honour
 
 # The admission webhook validates objects before they are stored. All replicas serve requests.
 webhook:

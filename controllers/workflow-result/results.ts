@@ -34,6 +34,7 @@ function wasStoppedByUser({
   attempt = 1,
 }: WorkflowRunStatus): boolean {
   const requests = actionHistory.filter((entry) => entry.attempt === attempt && entry.gates === undefined);
+  // Stored data: up to 0.6.0, a user could also stop a run with spec.shutdown.
   return shutdown === observedSpecShutdown || requests.some(({ action }) => action === shutdown);
 }
 

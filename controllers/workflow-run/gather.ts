@@ -82,7 +82,6 @@ export async function gather(state: ControllerState, key: string): Promise<Obser
     batches: await findChildren(run, own.batches, namedBatches(run), informers.batches, client.of(batches)),
     ...(isRetried && { earlierWork: { ...findEarlierWork(state, run), changedTemplates } }),
     ...cacheLookups(state, run),
-    honorsDeprecated: settings.deprecatedFields !== "ignore",
     hasContainers: settings.hasContainers,
     rejections: memory.rejections,
     firstSeenTimes: memory.firstSeenTimes,

@@ -17,8 +17,6 @@ import { createThrottle, type Throttle } from "./throttle.ts";
 export interface WorkflowSettings {
   /** The TTL that a job's workspace gets when the job ends, in seconds. */
   readonly workspaceTtlSeconds: number;
-  /** Whether spec.shutdown, and changes to spec.suspend after the start, are honored. By default they are. */
-  readonly deprecatedFields?: "honour" | "ignore";
   readonly hasContainers?: ObservedState["hasContainers"];
 }
 

@@ -46,22 +46,19 @@ export type WorkflowRunEvent =
   | { type: "SUPERSEDED"; message: string; now: number }
   /** The run exceeded spec.timeout, without the time that its jobs have lost to outages. */
   | { type: "TIME_OUT"; message: string; now: number }
-  /** A stop was requested, and cleanup jobs can still run. `bySpec` is true if the request came from spec.shutdown. */
-  | { type: "STOP"; message: string; bySpec?: true; now: number }
+  /** A stop was requested, and cleanup jobs can still run. */
+  | { type: "STOP"; message: string; now: number }
   /** Immediate termination was requested. */
-  | ({ type: "TERMINATE"; message: string; bySpec?: true; now: number } & updates.Outputs)
+  | ({ type: "TERMINATE"; message: string; now: number } & updates.Outputs)
   /** A suspend was requested, so nothing new may start. */
   | { type: "SUSPEND"; now: number }
   /** A resume was requested. */
   | { type: "RESUME"; now: number }
-  /** spec.suspend is true. `startupOnly` is set if the controller ignores later changes to the field. */
-  | { type: "SPEC_SUSPEND"; startupOnly?: boolean; now: number }
-  /** spec.suspend is not true. */
-  | { type: "SPEC_RESUME"; now: number }
+  /** spec.suspend is true. */
+  | { type: "SPEC_SUSPEND"; now: number }
   /**
    * A finished run is retried. `jobs` includes a new attempt of each job that reruns. `inputs` is set if the inputs
-   * changed. `suspend` and `shutdown` are the current values in the spec. `rootAttempt` is set if a child run follows a
-   * Retry of its caller.
+   * changed. `rootAttempt` is set if a child run follows a Retry of its caller.
    */
   | {
       type: "RETRY";
@@ -72,8 +69,6 @@ export type WorkflowRunEvent =
       inputs?: Record<string, unknown>;
       displayName?: string;
       trigger?: Trigger;
-      suspend?: boolean;
-      shutdown?: updates.Shutdown;
       now: number;
     }
   /** The results of the WorkflowActions that this reconcile processed, to be stored together with their effects. */

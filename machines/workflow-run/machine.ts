@@ -41,10 +41,8 @@ const base = setup({
     isSuspended: ({ context }) => context.status.suspended === true,
     /** The run was never suspended, or was resumed. */
     isNotSuspended: ({ context }) => context.status.suspended !== true,
-    /** spec.suspend was not true when it was last applied. */
+    /** spec.suspend has not been applied yet. It applies once, so that it does not undo a Resume. */
     specDidNotSuspend: ({ context }) => context.status.observedSpecSuspend !== true,
-    /** spec.suspend was true when it was last applied. */
-    specSuspended: ({ context }) => context.status.observedSpecSuspend === true,
     /** No user or concurrency group has ended this attempt. The calling run may have. */
     noOwnShutdown: ({ context }) => !updates.hasOwnShutdown(context.status),
     /** The run was stopped, and it has cleanup jobs or is waiting for a called Workflow. */
@@ -55,9 +53,6 @@ const base = setup({
     parentAllowsCleanup: (_, event: ParentEnding) => inheritedReason(event) !== "Terminated",
     /** The parent was terminated or no longer waits, or the parent timed out while this run has cleanup jobs. */
     parentEndsCleanup: ({ context }, event: ParentEnding) => endsCleanup(context.status, event),
-    /** spec.suspend was not true when it was last applied, and the controller honors changes after the start. */
-    specChangeApplies: ({ context }, { startupOnly }: { startupOnly?: boolean }) =>
-      !startupOnly && context.status.observedSpecSuspend !== true,
     /** One of these actions is recorded. */
     hasRecordedAction: ({ context }, { uids }: { uids: readonly string[] }) =>
       updates.hasRecordedAction(context.status, uids),
@@ -97,15 +92,9 @@ const statechart = base.createStateConfig({
         },
         SPEC_SUSPEND: {
           guard: "specDidNotSuspend",
-          actions: write(updates.followSpec, { wanted: true }),
+          actions: write(updates.suspendBySpec),
           description: "The run will start suspended because spec.suspend is set.",
           meta: { writer: "controller", reason: "Suspended" },
-        },
-        SPEC_RESUME: {
-          guard: "specSuspended",
-          actions: write(updates.followSpec, { wanted: false }),
-          description: "spec.suspend was cleared before the run started.",
-          meta: { writer: "controller", reason: "Resumed" },
         },
         STOP: {
           target: "Failed",
@@ -197,19 +186,6 @@ const statechart = base.createStateConfig({
                   description: "The run is suspended. Running steps continue, but nothing new starts.",
                   meta: { writer: "controller", reason: "Suspended" },
                 },
-                SPEC_SUSPEND: {
-                  guard: { type: "specChangeApplies", params: ({ event }) => event },
-                  target: "Suspended",
-                  actions: write(updates.followSpec, { wanted: true }),
-                  description: "The run is suspended because spec.suspend was set.",
-                  meta: { writer: "controller", reason: "Suspended" },
-                },
-                SPEC_RESUME: {
-                  guard: "specSuspended",
-                  actions: write(updates.followSpec, { wanted: false }),
-                  description: "spec.suspend was cleared after the run had already been resumed.",
-                  meta: { writer: "controller" },
-                },
               },
             },
             Suspended: {
@@ -221,19 +197,6 @@ const statechart = base.createStateConfig({
                   target: "Running",
                   actions: write(updates.resume),
                   description: "The run resumes.",
-                  meta: { writer: "controller", reason: "Resumed" },
-                },
-                SPEC_SUSPEND: {
-                  guard: { type: "specChangeApplies", params: ({ event }) => event },
-                  actions: write(updates.followSpec, { wanted: true }),
-                  description: "spec.suspend was set while the run was already suspended.",
-                  meta: { writer: "controller" },
-                },
-                SPEC_RESUME: {
-                  guard: "specSuspended",
-                  target: "Running",
-                  actions: write(updates.followSpec, { wanted: false }),
-                  description: "The run resumes because spec.suspend was cleared.",
                   meta: { writer: "controller", reason: "Resumed" },
                 },
               },
@@ -307,18 +270,6 @@ const statechart = base.createStateConfig({
               guard: "isSuspended",
               actions: write(updates.resume),
               description: "The suspension is cleared, and the run continues to stop.",
-              meta: { writer: "controller", reason: "Resumed" },
-            },
-            SPEC_SUSPEND: {
-              guard: { type: "specChangeApplies", params: ({ event }) => event },
-              actions: write(updates.followSpec, { wanted: true }),
-              description: "The change to spec.suspend is recorded, but the run continues to stop.",
-              meta: { writer: "controller", reason: "Suspended" },
-            },
-            SPEC_RESUME: {
-              guard: "specSuspended",
-              actions: write(updates.followSpec, { wanted: false }),
-              description: "The change to spec.suspend is recorded, but the run continues to stop.",
               meta: { writer: "controller", reason: "Resumed" },
             },
             SUPERSEDED: {

@@ -187,18 +187,16 @@ export const hasOwnShutdown = ({ shutdown, shutdownInherited }: WorkflowRunField
 interface ShutdownRequest {
   readonly shutdown: Shutdown;
   readonly message: string;
-  readonly bySpec?: true;
   readonly byCaller?: true;
 }
 
 /** Records a request and its origin. A Stop never overrides a Terminate, and a caller never hides a decision. */
-function withShutdown(fields: WorkflowRunFields, { shutdown, bySpec, byCaller }: ShutdownRequest): WorkflowRunFields {
+function withShutdown(fields: WorkflowRunFields, { shutdown, byCaller }: ShutdownRequest): WorkflowRunFields {
   const { shutdownInherited: _, ...rest } = fields;
   return {
     ...rest,
     shutdown: fields.shutdown === "Terminate" ? "Terminate" : shutdown,
     ...(byCaller && !hasOwnShutdown(fields) && { shutdownInherited: true }),
-    ...(bySpec && { observedSpecShutdown: shutdown }),
   };
 }
 
@@ -234,14 +232,9 @@ export function resume(fields: WorkflowRunFields, { now }: { now: number }): Wor
   );
 }
 
-/** Records the observed value of `spec.suspend`, and applies it. */
-export function followSpec(
-  fields: WorkflowRunFields,
-  { wanted, now }: { wanted: boolean; now: number },
-): WorkflowRunFields {
-  const updated = { ...fields, observedSpecSuspend: wanted };
-  if ((fields.suspended ?? false) === wanted) return updated;
-  return wanted ? suspend(updated, { now }) : resume(updated, { now });
+/** Applies `spec.suspend`, and records that it has been applied. */
+export function suspendBySpec(fields: WorkflowRunFields, event: { now: number }): WorkflowRunFields {
+  return suspend({ ...fields, observedSpecSuspend: true }, event);
 }
 
 /** Restarts the run with these jobs. The previous outcome is cleared, and the timeout restarts. */
@@ -255,8 +248,6 @@ export function retry(
     inputs?: Record<string, unknown>;
     displayName?: string;
     trigger?: Trigger;
-    suspend?: boolean;
-    shutdown?: Shutdown;
     now: number;
   },
 ): WorkflowRunFields {
@@ -272,7 +263,7 @@ export function retry(
   const { shutdown: _shutdown, suspended: _suspended, conditions, observedSpecShutdown: _spec, ...rest } = left;
   const cleared = new Set(["Succeeded", "Finished", "Suspended"]);
   const kept = conditions?.filter(({ type }) => !cleared.has(type)) ?? [];
-  const { jobs, inputs, displayName, trigger, suspend, shutdown, now } = nextAttempt;
+  const { jobs, inputs, displayName, trigger, now } = nextAttempt;
   return summarized({
     ...rest,
     ...(inputs !== undefined && { inputs }),
@@ -286,9 +277,6 @@ export function retry(
     jobs,
     progress: progressOf(countedJobs({ ...fields, jobs })),
     ...(kept.length > 0 && { conditions: kept }),
-    // The values that are still in the spec applied to the previous attempt.
-    ...(suspend !== undefined && { observedSpecSuspend: suspend }),
-    ...(shutdown !== undefined && { observedSpecShutdown: shutdown }),
   });
 }
 

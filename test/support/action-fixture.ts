@@ -40,9 +40,7 @@ export class ActionFixture {
   readonly tally = createTally();
   readonly recordedEvents: RecordedEvent[] = [];
 
-  async start(
-    settings: { readonly actionTtlSeconds?: number; readonly deprecatedFields?: "honour" | "ignore" } = {},
-  ): Promise<this> {
+  async start(settings: { readonly actionTtlSeconds?: number } = {}): Promise<this> {
     if (!(await this.plane.find(runtimes, "bash")))
       await this.plane.create(runtimes, {
         metadata: { name: "bash", namespace },
@@ -57,10 +55,7 @@ export class ActionFixture {
     await this.plane.start((deps, informers) => {
       const all = { ...deps, recorder, tally: this.tally };
       return [
-        createWorkflowRunController(all, informers, {
-          workspaceTtlSeconds: 60,
-          deprecatedFields: settings.deprecatedFields ?? "honour",
-        }),
+        createWorkflowRunController(all, informers, { workspaceTtlSeconds: 60 }),
         createWorkflowRunTtl(all, informers),
         createWorkflowActionController(all, informers, { ttlSeconds: settings.actionTtlSeconds ?? 86_400 }),
       ];

@@ -98,7 +98,6 @@ export function observedStateOf(
     children: new Map(),
     waitingBelow: () => [],
     inbox: { pending: [], reported: [] },
-    honorsDeprecated: true,
     runtimeOf: () => runtime,
     rejections: new Map(),
     firstSeenTimes: new Map(),

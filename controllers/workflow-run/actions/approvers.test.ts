@@ -62,7 +62,7 @@ test("the history keeps the comment of an approval and the reason for a rejectio
   ]);
 });
 
-test("other users, the submitter, a claimed name and spec.suspend do not open the gate", async () => {
+test("other users, the submitter and a claimed name do not open the gate", async () => {
   await submit();
   expect(await fixture.requestAction("ci", "Resume", by("release", "bo"))).toMatchObject(
     denied("user bo and group release"),
@@ -71,8 +71,6 @@ test("other users, the submitter, a claimed name and spec.suspend do not open th
     denied("ann submitted the run"),
   );
   expect(await fixture.requestAction("ci", "Resume", {}, claims("bo"))).toMatchObject(denied("no verified user"));
-  await fixture.change("ci", { suspend: true });
-  await fixture.change("ci", { suspend: false });
   expect(await gateOf()).toMatchObject({ phase: "Suspended", gate: { restricted: true } });
   expect((await fixture.status("ci")).actionHistory).toBeUndefined();
 });

@@ -75,7 +75,7 @@ const startSuspended = () => fixture.run("ci", { a: job(["one"]) }, { suspend: t
 
 /** Each situation rejects a Resume, and then changes so that the Resume would succeed. */
 const situations: Record<string, { readonly hasRun: boolean; change(): Promise<unknown> }> = {
-  "the run is suspended": { hasRun: true, change: () => fixture.change("ci", { suspend: true }) },
+  "the run is suspended": { hasRun: true, change: () => fixture.requestAction("ci", "Suspend") },
   "the run is created": { hasRun: false, change: startSuspended },
   "the run is created again": {
     hasRun: true,

@@ -87,9 +87,9 @@ test("a stopped run continues, and the deadline counts from the new attempt", as
   expect(await fixture.status("ci")).toMatchObject({ phase: "Stopping", reason: "TimedOut" });
 });
 
-test("spec.shutdown and spec.suspend of the previous attempt do not affect the new one", async () => {
+test("the shutdown and spec.suspend of the previous attempt do not affect the new one", async () => {
   await fixture.run("ci", diamond, { suspend: true });
-  await fixture.change("ci", { shutdown: "Terminate" });
+  await fixture.requestAction("ci", "Terminate");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated", suspended: true });
   await fixture.requestAction("ci", "Retry");
   await fixture.plane.elapse(1000);

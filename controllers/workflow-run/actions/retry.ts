@@ -34,7 +34,7 @@ export function retryWithCaller(context: RunContext, snapshot: WorkflowRunSnapsh
   const planned = plan && planRetry(run, plan, call, undefined, family);
   // The caller waits for this attempt, so a run that has lost its definition also begins it, and then fails.
   return reopenRun(
-    { run, snapshot, now },
+    { snapshot, now },
     { jobs: planned?.ok ? planned.attempt.nextJobs : (run.status?.jobs ?? {}), rootAttempt },
   );
 }
@@ -42,12 +42,10 @@ export function retryWithCaller(context: RunContext, snapshot: WorkflowRunSnapsh
 type Reopened = Pick<Settled<typeof workflowRunMachine>, "snapshot" | "taken" | "effects">;
 
 export function reopenRun(
-  { run, snapshot, now }: Pick<ActionRequest, "run" | "snapshot" | "now">,
+  { snapshot, now }: Pick<ActionRequest, "snapshot" | "now">,
   attempt: Omit<Extract<WorkflowRunEvent, { type: "RETRY" }>, "type" | "now">,
 ): Reopened {
-  const { suspend, shutdown } = run.spec;
-  const asSpec = { ...(suspend && { suspend }), ...(shutdown && { shutdown }) };
-  return step(workflowRunMachine, snapshot, { type: "RETRY", ...attempt, ...asSpec, now });
+  return step(workflowRunMachine, snapshot, { type: "RETRY", ...attempt, now });
 }
 
 /** Records which artifacts have expired or were deleted, in the top-level run that a Retry or a Skip reopens. */

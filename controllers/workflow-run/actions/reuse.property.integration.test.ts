@@ -95,20 +95,3 @@ test("a Retry of failed items decides for each instance of a matrix, and names t
       expect(named).toEqual(items.flatMap((item, n) => (item === selection ? [`a.${n}`] : [])));
     }
   }));
-
-const specRequests = fc.record({ suspend: fc.boolean(), shutdown: fc.constantFrom("Stop", "Terminate") });
-
-test("spec.suspend and spec.shutdown apply to one attempt, and a Retry does not apply them again", () =>
-  forAllWithFixture(specRequests, 4, async (spec, fixture) => {
-    await fixture.start();
-    await fixture.run("ci", { a: job(["one"]) });
-    await fixture.change("ci", spec);
-    await fixture.finish("ci", "a", "one", "Cancelled");
-    await fixture.requestAction("ci", "Retry");
-    await fixture.plane.elapse(200);
-    expect(await fixture.status("ci")).toMatchObject({
-      phase: "Running",
-      attempt: 2,
-      jobs: { a: { phase: "Running" } },
-    });
-  }));

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ActionFixture, job } from "#test/support/action-fixture.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
 let fixture: ActionFixture;
 beforeEach(async () => {
@@ -109,8 +110,6 @@ test("spec.suspend starts a run suspended, and has no effect after a Resume", as
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
   await fixture.plane.elapse(60_000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
-  // Starting suspended is not deprecated.
-  expect(fixture.recordedEvents.filter(({ reason }) => reason === "DeprecatedField")).toEqual([]);
 });
 
 test("an action that arrives before the first pass sees the effect of spec.suspend", async () => {
@@ -122,65 +121,29 @@ test("an action that arrives before the first pass sees the effect of spec.suspe
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running", observedSpecSuspend: true });
 });
 
-test("changes to spec.suspend are honored as deprecated, with a warning and a metric", async () => {
-  await fixture.run("ci", chain);
-  await fixture.change("ci", { suspend: true });
-  expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended", observedSpecSuspend: true });
-  await fixture.change("ci", { suspend: false });
-  expect(await fixture.status("ci")).toMatchObject({ phase: "Running", observedSpecSuspend: false });
-  const warned = fixture.recordedEvents.filter(({ reason }) => reason === "DeprecatedField");
-  expect(warned).toHaveLength(2);
-  expect(warned[0]).toMatchObject({
-    kind: "WorkflowRun",
-    type: "Warning",
-    message: expect.stringMatching(/WorkflowAction with Suspend or Resume/),
-  });
-  expect(fixture.tally.metrics("k_").at(-1)?.samples).toEqual([{ labels: { field: "spec.suspend" }, value: 2 }]);
-});
-
-test("only a change to spec.suspend counts, so a later action is not undone", async () => {
-  await fixture.run("ci", chain);
-  await fixture.change("ci", { suspend: true });
-  await fixture.requestAction("ci", "Resume");
-  await fixture.finish("ci", "a", "one");
-  expect(await fixture.status("ci")).toMatchObject({ phase: "Running", observedSpecSuspend: true });
-  await fixture.change("ci", { suspend: false });
-  expect(await fixture.status("ci")).toMatchObject({ phase: "Running", observedSpecSuspend: false });
-});
-
-test.each([
-  ["Stop", "Stopped"],
-  ["Terminate", "Terminated"],
-] as const)("spec.shutdown: %s acts like the action, and never lowers its severity", async (shutdown, reason) => {
-  await fixture.run("ci", chain);
-  await fixture.change("ci", { shutdown });
-  expect(await fixture.status("ci")).toMatchObject({
-    phase: "Stopping",
-    shutdown,
-    observedSpecShutdown: shutdown,
-    reason,
-  });
-  expect(fixture.recordedEvents.filter((recordedEvents) => recordedEvents.reason === "DeprecatedField")).toHaveLength(
-    1,
-  );
-  await fixture.run("other", chain);
-  await fixture.requestAction("other", "Terminate");
-  await fixture.change("other", { shutdown });
-  expect(await fixture.status("other")).toMatchObject({ shutdown: "Terminate", reason: "Terminated" });
-});
-
-test("a setting disables the deprecated fields, but starting suspended still works", async () => {
-  fixture.stop();
-  fixture = await new ActionFixture().start({ deprecatedFields: "ignore" });
-  await fixture.run("ci", chain);
+test("spec.shutdown, and changes to spec.suspend after the start, have no effect", async () => {
+  await fixture.run("ci", chain, { shutdown: "Stop" });
   await fixture.change("ci", { suspend: true });
   await fixture.change("ci", { shutdown: "Terminate" });
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
+
   await fixture.run("other", chain, { suspend: true });
-  expect(await fixture.status("other")).toMatchObject({ phase: "Suspended" });
   await fixture.change("other", { suspend: false });
   expect(await fixture.status("other")).toMatchObject({ phase: "Suspended" });
-  expect(fixture.recordedEvents.filter(({ reason }) => reason === "DeprecatedField")).toEqual([]);
+});
+
+test("a stored run that spec.shutdown has stopped stays stopped until a Retry", async () => {
+  await fixture.run("ci", chain, { shutdown: "Stop" });
+  const status = { phase: "Stopping", reason: "Stopped", shutdown: "Stop", observedSpecShutdown: "Stop" };
+  await fixture.plane.client.of(workflowRuns).patch({ name: "ci", namespace }, { status }, { subresource: "status" });
+  await fixture.plane.settle();
+  await fixture.finish("ci", "a", "one", "Cancelled");
+  expect(await fixture.status("ci")).toMatchObject({ ...status, phase: "Failed" });
+  expect(await phases()).toEqual(["a Cancelled Cancelled Skipped", "b Skipped"]);
+
+  await fixture.requestAction("ci", "Retry");
+  const retried = await fixture.status("ci");
+  expect([retried.phase, retried.observedSpecShutdown]).toEqual(["Running", undefined]);
 });
 
 test("simultaneous actions are applied by age and then by name", async () => {

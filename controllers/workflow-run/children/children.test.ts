@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
@@ -191,6 +191,11 @@ async function callsWorkflow(): Promise<{
   return { innerSteps, child: calledRun };
 }
 
+function actOnOuter(action: "Suspend" | "Resume" | "Terminate") {
+  const metadata = { name: action.toLowerCase(), namespace };
+  return plane.client.of(workflowActions).create({ metadata, spec: { workflowRef: { name: "outer" }, action } });
+}
+
 test.each([
   { stopped: "the child", phase: "Failed" },
   { stopped: "the parent", phase: "Cancelled" },
@@ -201,8 +206,7 @@ test.each([
   const runName = status?.jobs?.inner?.steps?.[0]?.runName ?? "";
   await plane.until(async () => (await plane.find(runs, runName)) !== undefined);
   expect((await call())?.startTime).toBeUndefined();
-  if (stopped === "the parent")
-    await plane.client.of(workflowRuns).patch({ name: "outer", namespace }, { spec: { shutdown: "Terminate" } });
+  if (stopped === "the parent") await actOnOuter("Terminate");
 
   const run = await plane.client.of(runs).get({ name: runName, namespace });
   const completionTime = new Date(plane.clock.now()).toISOString();
@@ -213,9 +217,7 @@ test.each([
 
 test("nothing starts in a called Workflow while the parent run is suspended", async () => {
   const { innerSteps, child: called } = await callsWorkflow();
-  const hold = (suspend: boolean) =>
-    plane.client.of(workflowRuns).patch({ name: "outer", namespace }, { spec: { suspend } });
-  await hold(true);
+  await actOnOuter("Suspend");
   await plane.until(async () => (await plane.find(workflowRuns, "outer"))?.status?.suspended === true);
   const runName = (await called()).status?.jobs?.inner?.steps?.[0]?.runName ?? "";
   await plane.until(async () => (await plane.find(runs, runName)) !== undefined);
@@ -224,13 +226,13 @@ test("nothing starts in a called Workflow while the parent run is suspended", as
   await plane.client.of(runs).update({ ...run, status: { phase: "Succeeded", attempt: 1, completionTime } }, "status");
   await plane.elapse(5000);
   expect(await innerSteps()).toEqual(["Succeeded", "Waiting"]);
-  await hold(false);
+  await actOnOuter("Resume");
   await plane.until(async () => (await innerSteps())[1] === "Running");
 });
 
 test("a called Workflow ends when the parent run does, and is not asked to end earlier", async () => {
   const { child: called } = await callsWorkflow();
-  await plane.client.of(workflowRuns).patch({ name: "outer", namespace }, { spec: { shutdown: "Terminate" } });
+  await actOnOuter("Terminate");
   await plane.until(async () => (await called()).status?.phase === "Stopping");
   expect((await called()).status).toMatchObject({ reason: "Terminated", message: expect.stringContaining("outer") });
 });

@@ -103,39 +103,17 @@ test("the workspace of a failed job is kept for its TTL and is not saved, but is
     expect([ttlSecondsAfterUnused, save]).toEqual([reason === "DiskPressure" ? 0 : 60, undefined]);
   }));
 
-const requests = fc.array(oneOf("Suspend", "Resume", "spec.suspend", "spec.shutdown"), { minLength: 1, maxLength: 3 });
+const requests = fc.array(oneOf("Suspend", "Resume"), { minLength: 1, maxLength: 3 });
 
-test("a run records an Event for each action that has changed it, and for each deprecated field that it has honored", () =>
-  forAllWithFixture(
-    fc.tuple(requests, oneOf("honour", "honour", "ignore")),
-    14,
-    async ([list, deprecatedFields], fixture) => {
-      await fixture.start({ deprecatedFields });
-      await fixture.run("ci", { a: job(["one", "two"]) });
-      const expected: string[] = [];
-      let isSuspended = false;
-      let suspend = false;
-      for (const request of list) {
-        if (request === "Suspend" || request === "Resume") {
-          await fixture.requestAction("ci", request);
-          if (isSuspended !== (request === "Suspend")) expected.push(`${request} was applied`);
+test("a run records an Event for each action that has changed it", () =>
+  forAllWithFixture(requests, 8, async (list, fixture) => {
+    await fixture.start();
+    await fixture.run("ci", { a: job(["one", "two"]) });
+    for (const request of list) await fixture.requestAction("ci", request);
 
-          isSuspended = request === "Suspend";
-          continue;
-        }
-
-        suspend = !suspend;
-        await fixture.change("ci", request === "spec.suspend" ? { suspend } : { shutdown: "Stop" });
-        if (deprecatedFields === "ignore") continue;
-
-        expected.push(`${request} after .* ${request === "spec.suspend" ? "Suspend or Resume" : "Stop or Terminate"}`);
-        isSuspended = suspend;
-        if (request === "spec.shutdown") break;
-      }
-
-      const events = fixture.recordedEvents.filter(({ reason }) =>
-        ["WorkflowActionApplied", "DeprecatedField"].includes(reason),
-      );
-      expect(events.map(({ message }) => message)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
-    },
-  ));
+    const changes = list.filter((request, index) => request !== (list[index - 1] ?? "Resume"));
+    const events = fixture.recordedEvents.filter(({ reason }) => reason === "WorkflowActionApplied");
+    expect(events.map(({ message }) => message)).toEqual(
+      changes.map((request) => expect.stringContaining(`${request} was applied`)),
+    );
+  }));

@@ -159,7 +159,6 @@ const plain: WorkflowSpec = { jobs: { a: job(["s"]) } };
 test.each<[string, WorkflowSpec, (run: string) => Promise<unknown>]>([
   ["stopped", plain, (run) => fixture.requestAction(run, "Stop")],
   ["terminated", plain, (run) => fixture.requestAction(run, "Terminate")],
-  ["stopped through its spec", plain, (run) => fixture.change(run, { shutdown: "Stop" })],
   ["replaced", { ...plain, concurrency }, replace],
   ["replaced in one job", { jobs: { a: job(["s"], { concurrency }) } }, replace],
 ])("a called run that is %s after fail-fast has stopped it is not retried", async (_, inner, decide) => {

@@ -85,7 +85,6 @@ class Fixture {
       workspaces: this.workspaces,
       children: this.children,
       runtimeOf: (name) => this.runtimes.get(name),
-      honorsDeprecated: true,
       waitingBelow: () => [],
       inbox: { pending: [], reported: [] },
       rejections: this.rejections,

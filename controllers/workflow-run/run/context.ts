@@ -80,8 +80,6 @@ export interface ObservedState {
   readonly runs: ReadonlyMap<string, Found<Run>>;
   /** Job workspaces by name, as for Runs. */
   readonly workspaces: ReadonlyMap<string, Found<PersistentWorkspace>>;
-  /** Whether spec.shutdown and changes to spec.suspend are still honored. */
-  readonly honorsDeprecated: boolean;
   /** The WorkflowActions to apply, and the recorded actions to forget. */
   readonly inbox: Inbox;
   /** The run that this run is a job of. */

@@ -3,7 +3,7 @@ import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
-import type { Outputs, Shutdown, WorkflowRunFields } from "#machines/workflow-run/status.ts";
+import type { Outputs, WorkflowRunFields } from "#machines/workflow-run/status.ts";
 import { resolveArtifactOutputs } from "#workflows/artifacts/passed-artifacts.ts";
 import { formatErrors } from "#workflows/compile/field-error.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -18,19 +18,11 @@ import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
 import { hasTimedOut, timeoutOf } from "./deadline.ts";
 import { isNeededBy, jobIn, ownerOf } from "./family.ts";
 
-/**
- * Reports the run's spec fields, which apply before its WorkflowActions. `spec.suspend` starts the run suspended.
- * Changing it or `spec.shutdown` later is deprecated, and a controller setting can disable such changes.
- */
+/** Reports the requests in the run's own object, which apply before its WorkflowActions. */
 export const specObservers: Observers<typeof workflowRunMachine, RunContext> = {
-  SPEC_SUSPEND: ({ run, honorsDeprecated, now }) =>
-    run.spec.suspend ? { startupOnly: !honorsDeprecated, now } : undefined,
-  SPEC_RESUME: ({ run, honorsDeprecated, now }) => (honorsDeprecated && !run.spec.suspend ? { now } : undefined),
-  STOP: (context, status) => specShutdown("Stop", context, status) ?? replacement(context),
-  TERMINATE(context, status) {
-    const request = specShutdown("Terminate", context, status);
-    return request && { ...request, ...outputsSoFar(context, status) };
-  },
+  SPEC_SUSPEND: ({ run, now }) => (run.spec.suspend ? { now } : undefined),
+  STOP: ({ run, now }) =>
+    replacedAt(run) === undefined ? undefined : { message: "replaced by the next run of its schedule", now },
 };
 
 /** Reports what can interrupt a run, apart from requests to the run itself. */
@@ -189,15 +181,6 @@ function readOutputs<Result>(
 function displayNameOf(context: RunContext) {
   const runName = planIn(context.graph)?.runName;
   return runName && evaluateTemplate(runName, { ...valuesOf(context) });
-}
-
-function specShutdown(shutdown: Shutdown, { run, honorsDeprecated, now }: RunContext, status: WorkflowRunFields) {
-  if (!honorsDeprecated || run.spec.shutdown !== shutdown || status.observedSpecShutdown === shutdown) return undefined;
-  return { message: `spec.shutdown is set to ${shutdown}`, bySpec: true as const, now };
-}
-
-function replacement({ run, now }: RunContext) {
-  return replacedAt(run) === undefined ? undefined : { message: "replaced by the next run of its schedule", now };
 }
 
 /** Describes the jobs that are waiting for their workspaces. The status never names the Pod. */

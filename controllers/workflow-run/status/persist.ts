@@ -10,7 +10,6 @@ import { isTransient } from "#kube/transport.ts";
 import { moveEvents } from "../job/move-events.ts";
 import { writeCostMs } from "../pace.ts";
 import { type ObservedState, planIn } from "../run/context.ts";
-import { deprecatedUse } from "../run/deprecated-fields.ts";
 import { type ControllerState, recallOutages } from "../state.ts";
 import { writeStatus } from "./write.ts";
 
@@ -48,14 +47,4 @@ function hasEarlierAgents({ pods }: Informers, { metadata }: WorkflowRun): boole
 function recordEvents(deps: ControllerDeps, run: WorkflowRun, status: WorkflowRunStatus): void {
   const events = [gatesWait(run.status, status), ...moveEvents(run.status, status), workflowEnd(run.status, status)];
   for (const event of events) if (event !== undefined) recordEvent(deps.recorder, workflowRuns, run, event);
-
-  for (const field of deprecatedUse(run.status, status)) warnOfField(deps, run, field);
-}
-
-function warnOfField({ recorder, tally }: ControllerDeps, run: WorkflowRun, field: "suspend" | "shutdown"): void {
-  tally?.count("deprecated_fields_total", { field: `spec.${field}` });
-
-  const verbs = field === "suspend" ? "Suspend or Resume" : "Stop or Terminate";
-  const message = `setting spec.${field} after a WorkflowRun has started is deprecated; create a WorkflowAction with ${verbs} instead`;
-  recordEvent(recorder, workflowRuns, run, { type: "Warning", reason: "DeprecatedField", message });
 }

@@ -96,9 +96,6 @@ export function checkAttempt(testCase: AttemptCase): void {
   const status = workflowRunStatus(applied.snapshot);
   checkJobs(testCase, attempt, { run: objects.run, plan }, status);
   checkRun(attempt, status);
-  // The deprecated fields have applied to the last attempt, and must not apply again.
-  const { suspend, shutdown } = objects.run.spec;
-  expect([status.observedSpecSuspend, status.observedSpecShutdown]).toEqual([suspend, shutdown]);
   checkDescription(message, skip ? `continues without ${skippedIds(attempt)}` : "was restarted", testCase);
   expect([applied.isReopened, applied.taken.length, applied.history]).toEqual([
     true,

@@ -161,14 +161,6 @@ export class WorkflowFixture implements Fixture {
     });
   }
 
-  /** Changes `spec.suspend`. */
-  async setSuspend(suspend: boolean): Promise<void> {
-    const run = await this.subject();
-    if ((run.spec.suspend ?? false) === suspend) return;
-
-    await this.plane.client.of(workflowRuns).patch({ name: runName, namespace }, { spec: { suspend } });
-  }
-
   /**
    * Finishes a single-step job successfully and creates a rejected action, so that the controller sees both at once.
    */

@@ -45,7 +45,6 @@ const skipped: JobsEvent = {
 const suspend: WorkflowRunEvent = { type: "SUSPEND", now };
 const resume: WorkflowRunEvent = { type: "RESUME", now };
 const specSuspend: WorkflowRunEvent = { type: "SPEC_SUSPEND", now };
-const specResume: WorkflowRunEvent = { type: "SPEC_RESUME", now };
 const stop: WorkflowRunEvent = { type: "STOP", message, now };
 const terminate: WorkflowRunEvent = { type: "TERMINATE", message, now };
 const recorded: WorkflowRunEvent = {
@@ -133,11 +132,8 @@ function follows(snapshot: AnyMachineSnapshot, event: WorkflowRunEvent): Workflo
   }
 }
 
-/** Returns the suspension events, from an action or the spec, that have an effect. */
-function marks(snapshot: AnyMachineSnapshot): WorkflowRunEvent[] {
-  const { suspended = false, observedSpecSuspend = false } = statusOf(snapshot);
-  return [suspended ? resume : suspend, observedSpecSuspend ? specResume : specSuspend];
-}
+/** Returns the suspension event that has an effect. */
+const toggle = (snapshot: AnyMachineSnapshot): WorkflowRunEvent => (statusOf(snapshot).suspended ? resume : suspend);
 
 /** A terminated run is not terminated again, because that would have no effect. */
 const escalation = (snapshot: AnyMachineSnapshot): WorkflowRunEvent[] =>
@@ -148,25 +144,17 @@ function events(first: readonly WorkflowRunEvent[], snapshot: AnyMachineSnapshot
     case "Pending":
       return [...first];
     case "Running":
-      return [
-        at("Succeeded"),
-        at("Failed"),
-        timeOut,
-        stop,
-        terminate,
-        ...workspaceEvents(snapshot),
-        ...marks(snapshot),
-      ];
+      return [at("Succeeded"), at("Failed"), timeOut, stop, terminate, ...workspaceEvents(snapshot), toggle(snapshot)];
     case "Suspended":
       // Jobs that finished in the meantime would count on resuming. Here, the run is stopped instead.
       if (phaseOf(snapshot) !== "Running") return [timeOut, stop, terminate];
-      return [at("Succeeded"), timeOut, stop, terminate, ...workspaceEvents(snapshot), ...marks(snapshot)];
+      return [at("Succeeded"), timeOut, stop, terminate, ...workspaceEvents(snapshot), toggle(snapshot)];
     case "Stopping":
       return [
         at("Cancelled"),
         ...(statusOf(snapshot).shutdown === undefined ? [stop] : []),
         ...escalation(snapshot),
-        ...marks(snapshot),
+        toggle(snapshot),
       ];
     case "Succeeded":
     case "Failed":
@@ -382,11 +370,11 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
       {
         events: (snapshot) => {
           if (snapshot.value === "Pending") return [specSuspend];
-          return snapshot.value === "Suspended" && phaseOf(snapshot) === "Waiting" ? [resume, specResume] : [];
+          return snapshot.value === "Suspended" && phaseOf(snapshot) === "Waiting" ? [resume] : [];
         },
         follows: (snapshot, event) => {
           if (event.type === "SPEC_SUSPEND") return start;
-          if (event.type === "RESUME" || event.type === "SPEC_RESUME") return at("Running");
+          if (event.type === "RESUME") return at("Running");
           if (event.type === "START") return undefined;
           if (event.type === "JOBS") return statusOf(snapshot).observedSpecSuspend ? recorded : undefined;
           return follows(snapshot, event);
@@ -397,7 +385,7 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
       "templates that cannot be read, so that it stays Pending",
       [],
       { spec: referring, loses: ({ resource }) => resource.startsWith("controllerrevisions") },
-      { events: (snapshot) => (snapshot.value === "Pending" ? [stop, terminate, ...marks(snapshot)] : []) },
+      { events: (snapshot) => (snapshot.value === "Pending" ? [stop, terminate, toggle(snapshot)] : []) },
     ),
     ...[false, true].flatMap((isSuspended) => [reusing("Failed", isSuspended), reusing("Succeeded", isSuspended)]),
     nested({ phase: "Pending" }, parentStopped),
@@ -441,13 +429,7 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
       await fixture.exists();
       await fixture.requestAction("Resume");
     },
-    async SPEC_SUSPEND(fixture) {
-      await fixture.exists();
-      await fixture.setSuspend(true);
-    },
-    async SPEC_RESUME(fixture) {
-      await fixture.setSuspend(false);
-    },
+    SPEC_SUSPEND: (fixture) => fixture.exists(),
     RETRY: (fixture) =>
       fixture.requestAction("Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=build" } }),
     REUSE_SEEN: noAction,

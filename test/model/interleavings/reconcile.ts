@@ -126,7 +126,6 @@ export async function reconcile(
   const observed: ObservedState = {
     run,
     graph: isFinished ? { kind: "ended" } : graph,
-    honorsDeprecated: true,
     inbox,
     runs: owned(all(objects, runs)),
     workspaces: owned(all(objects, persistentWorkspaces)),

@@ -48,11 +48,6 @@ const workspaceReady = (before: Status) => condition(before, "WorkspaceReady");
 
 const isInProgress = (status: Status) => status.phase === "Running" || status.phase === "Suspended";
 const isSuspended = (status: Status) => status.suspended === true;
-const specMarks = {
-  SPEC_SUSPEND: (before: Status, event: Move["event"]) =>
-    before.observedSpecSuspend !== true && (before.phase === "Pending" || !field(event, "startupOnly")),
-  SPEC_RESUME: (before: Status) => before.observedSpecSuspend === true,
-} as const;
 /** Repeating a mark that changes no behaviour has no effect. */
 const marks = { SUSPEND: (before: Status) => !isSuspended(before), RESUME: isSuspended } as const;
 
@@ -126,7 +121,7 @@ export const workflowRunOracle: Oracle = {
   terminal: runEnds,
   handles: {
     Pending: {
-      ...specMarks,
+      SPEC_SUSPEND: (before) => before.observedSpecSuspend !== true,
       ...always("STOP", "TERMINATE", "PARENT_ENDING", "FREEZE", "START", "INVALID"),
       ...marks,
       ...recording,
@@ -137,18 +132,15 @@ export const workflowRunOracle: Oracle = {
       OUTPUTS_FAILED: (before) => allJobsEnded(before) && !jobsOf(before).some(isUnsuccessful),
       JOB_FAILED: (before) => allJobsEnded(before) && jobsOf(before).some(isUnsuccessful),
       ...always("STOP", "TERMINATE", "SUSPEND"),
-      ...specMarks,
       ...recording,
       ...whileInProgress,
     },
     Suspended: {
       ...always("SUPERSEDED", "STOP", "TERMINATE", "RESUME"),
-      ...specMarks,
       ...recording,
       ...whileInProgress,
     },
     Stopping: {
-      ...specMarks,
       ...marks,
       ...recording,
       JOBS: jobsDiffer,
@@ -172,8 +164,7 @@ export const workflowRunOracle: Oracle = {
     START: ({ before }) => [isSuspended(before) ? "Suspended" : "Running"],
     SUSPEND: ({ before }) => [before.phase === "Running" ? "Suspended" : before.phase],
     RESUME: ({ before }) => [before.phase === "Suspended" ? "Running" : before.phase],
-    SPEC_SUSPEND: ({ before }) => [before.phase === "Running" ? "Suspended" : before.phase],
-    SPEC_RESUME: ({ before }) => [before.phase === "Suspended" ? "Running" : before.phase],
+    SPEC_SUSPEND: () => ["Pending"],
     INVALID: ["Failed"],
     JOBS: ["stays"],
     REUSE_SEEN: ({ event }) => [field(event, "problem") ? "Failed" : "stays"],
@@ -224,7 +215,7 @@ export const workflowRunOracle: Oracle = {
         (after.phase === "Suspended") === (isSuspended(after) && isInProgress(after)),
       "the condition matches the flag": (condition(after, "Suspended")?.status === "True") === isSuspended(after),
       "only RESUME and the spec take the mark away":
-        !isSuspended(before) || isSuspended(after) || ["RESUME", "SPEC_RESUME", "RETRY"].includes(event.type),
+        !isSuspended(before) || isSuspended(after) || ["RESUME", "RETRY"].includes(event.type),
       "shutdown never falls within an attempt": event.type === "RETRY" || severity(after) >= severity(before),
       "a run that was asked to end reports it, unless it was ending before":
         !has(after, "shutdown") || ["Stopped", "Terminated", "TimedOut"].includes(String(after.reason)),

@@ -99,18 +99,12 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
       type: "RETRY",
       jobs: { build: job("Succeeded"), deploy: job("Waiting") },
       inputs: { region: "south" },
-      suspend: true,
-      shutdown: "Stop",
       now: at(61),
     },
   ],
   SUSPEND: [{ type: "SUSPEND", now: at(4) }],
   RESUME: [{ type: "RESUME", now: at(5) }],
-  SPEC_SUSPEND: [
-    { type: "SPEC_SUSPEND", now: at(4) },
-    { type: "SPEC_SUSPEND", startupOnly: true, now: at(4) },
-  ],
-  SPEC_RESUME: [{ type: "SPEC_RESUME", now: at(5) }],
+  SPEC_SUSPEND: [{ type: "SPEC_SUSPEND", now: at(4) }],
   TERMINATE: [{ type: "TERMINATE", message, now: at(33) }],
   RECORD_ACTIONS: [{ type: "RECORD_ACTIONS", records: [record("one")] }],
   FORGET_ACTIONS: [{ type: "FORGET_ACTIONS", uids: ["one", "two"] }],
@@ -123,7 +117,7 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
 
 export const workflowRunWalk: Walk = {
   samples: workflowRunSamples,
-  minimumPaths: 557,
+  minimumPaths: 410,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as WorkflowRunSnapshot;
     const { jobs, reason, conditions, shutdown, suspended, observedSpecSuspend, appliedActions = [] } = context.status;

@@ -51,36 +51,10 @@ function situation(observed: Partial<RunContext>, reports: Reports = () => []): 
   });
 }
 
-const specResume = { type: "SPEC_RESUME", now } as const;
 const spec = {
-  "spec.suspend is not set": situation({}, () => [specResume]),
-  "spec.suspend is set": situation({ run: runWith({ suspend: true }) }, () => [
-    { type: "SPEC_SUSPEND", startupOnly: false, now },
-  ]),
-  "spec.suspend applies only at the start": situation(
-    { run: runWith({ suspend: true }), honorsDeprecated: false },
-    () => [{ type: "SPEC_SUSPEND", startupOnly: true, now }],
-  ),
-  "spec.shutdown is ignored": situation({ run: runWith({ shutdown: "Stop" }), honorsDeprecated: false }),
-  "spec.shutdown is Stop": situation({ run: runWith({ shutdown: "Stop" }) }, (status) => [
-    specResume,
-    status.observedSpecShutdown !== "Stop" && {
-      type: "STOP",
-      message: "spec.shutdown is set to Stop",
-      bySpec: true,
-      now,
-    },
-  ]),
-  "spec.shutdown is Terminate": situation({ run: runWith({ shutdown: "Terminate" }) }, (status) => [
-    specResume,
-    status.observedSpecShutdown !== "Terminate" && {
-      type: "TERMINATE",
-      message: "spec.shutdown is set to Terminate",
-      bySpec: true,
-      ...soFar(status),
-      now,
-    },
-  ]),
+  "spec.suspend is not set": situation({}),
+  "spec.suspend is set": situation({ run: runWith({ suspend: true }) }, () => [{ type: "SPEC_SUSPEND", now }]),
+  "spec.shutdown is set": situation({ run: runWith({ shutdown: "Stop" }) }),
 };
 
 const top = { metadata: { name: "top", uid: "top" }, spec: {} };

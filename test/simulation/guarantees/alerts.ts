@@ -73,8 +73,7 @@ export class AlertRule implements Rule {
     });
   }
 
-  #isDecided({ metadata, spec }: WorkflowRun): boolean {
-    if (spec.shutdown !== undefined) return true;
+  #isDecided({ metadata }: WorkflowRun): boolean {
     return this.#decided.has(metadata.name) || this.#cluster.deletedByUser.has(metadata.name);
   }
 }

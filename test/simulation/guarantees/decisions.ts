@@ -70,8 +70,7 @@ export function decisionRules(cluster: SimulatedCluster): Rule {
     const isRequested = appliedBy(cluster, workflowRun, old).some(
       ({ action, stop }) => (action === "Stop" || action === "Terminate") && !stop?.nodeFieldSelector,
     );
-    if (isRequested || status?.observedSpecShutdown !== old.status?.observedSpecShutdown)
-      stopped.set(metadata.uid, `${metadata.name} was stopped`);
+    if (isRequested) stopped.set(metadata.uid, `${metadata.name} was stopped`);
 
     // A run that ends in the write that replaces it has already left its group.
     const members = status?.concurrency ?? [];

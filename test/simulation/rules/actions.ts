@@ -176,9 +176,10 @@ function effects(workflowRun: WorkflowRun, old: WorkflowRunStatus | undefined, c
   if (isNewAttempt && status.rootAttempt !== old?.rootAttempt && retryOfCaller(cluster, workflowRun)) return [];
   if (isNewAttempt) return [{ what: `attempt ${status.attempt}`, by: ["Retry", "Skip"] }];
 
-  const specChanged = status.observedSpecSuspend !== old?.observedSpecSuspend;
-  if (status.suspended && !old?.suspended && !specChanged) found.push({ what: "suspended", by: ["Suspend"] });
-  if (!status.suspended && old?.suspended && !specChanged) found.push({ what: "resumed", by: ["Resume"] });
+  const startsSuspended =
+    status.observedSpecSuspend && !old?.observedSpecSuspend && (old?.phase ?? "Pending") === "Pending";
+  if (status.suspended && !old?.suspended && !startsSuspended) found.push({ what: "suspended", by: ["Suspend"] });
+  if (!status.suspended && old?.suspended) found.push({ what: "resumed", by: ["Resume"] });
 
   const { shutdown } = status;
   // A child run ends with its parent, and a run in a concurrency group ends when a later run supersedes it.
@@ -191,12 +192,7 @@ function effects(workflowRun: WorkflowRun, old: WorkflowRunStatus | undefined, c
         [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? ""))));
   const isReplaced = shutdown === "Stop" && metadata.annotations?.[annotations.replaced] !== undefined;
   const mayEndUnprompted = metadata.ownerReferences !== undefined || isSuperseded || isReplaced;
-  if (
-    shutdown !== undefined &&
-    !mayEndUnprompted &&
-    shutdown !== old?.shutdown &&
-    status.observedSpecShutdown !== shutdown
-  )
+  if (shutdown !== undefined && !mayEndUnprompted && shutdown !== old?.shutdown)
     found.push({ what: `shutdown ${shutdown}`, by: [shutdown] });
   return [...found, ...gateEffects(status, old)];
 }

@@ -112,7 +112,7 @@ export async function deleteAction(user: SimulatedUser): Promise<void> {
   if (action !== undefined) await user.delete(workflowActions, action.metadata.name);
 }
 
-/** Uses the legacy method of changing the spec. */
+/** Changes the fields of the spec that must have no effect on a started run. */
 export async function changeSpec(user: SimulatedUser): Promise<void> {
   const workflowRun = user.any(workflowRuns, isOpen);
   if (workflowRun === undefined) return;

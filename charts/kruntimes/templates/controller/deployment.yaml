@@ -7,8 +7,7 @@
   (printf "--agent-resources=%s" (toJson .Values.agent.resources))
   (printf "--workspace-ttl=%s" .Values.controller.jobWorkspaceTTL)
   (printf "--artifact-sweep-interval=%s" .Values.controller.artifactSweepInterval)
-  (printf "--action-ttl=%s" .Values.controller.actionTTL)
-  (printf "--deprecated-spec-fields=%s" .Values.controller.deprecatedSpecFields) }}
+  (printf "--action-ttl=%s" .Values.controller.actionTTL) }}
 {{- with (.Values.tracing).endpoint }}
 {{- $args = append $args (printf "--tracing-endpoint=%s" .) }}
 {{- end }}
