@@ -186,8 +186,6 @@ export const annotations = {
   managedAnnotations: "kruntimes.io/managed-annotations",
   /** On a Runtime Pod, a hash of `spec.serviceAccount.annotations`. */
   serviceAccountHash: "kruntimes.io/service-account-hash",
-  /** On the Lease of a sweep, the Pod whose agent has verified that it was not restored from another cluster. */
-  verifiedHolder: "kruntimes.io/verified-holder",
   /** The comma-separated ports on which Istio's sidecar does not intercept incoming traffic. */
   istioExcludedPorts: "traffic.sidecar.istio.io/excludeInboundPorts",
   /**

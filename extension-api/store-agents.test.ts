@@ -1,11 +1,12 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { labels } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import { pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 import { callStoreAgent } from "./store-agents.ts";
 
 test("a connection that breaks before the request is ready fails only that request", async () => {
@@ -22,7 +23,7 @@ test("a connection that breaks before the request is ready fails only that reque
 
   const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
   const spec = { containers: [{ name: "runtimed", args: ["--artifact-claim=a"] }] };
-  const pod = { metadata: { name: "a", uid: "1" }, spec, status };
+  const pod = { metadata: { name: "a", uid: "1", annotations: currentAgent }, spec, status };
   const client = { of: () => ({ list: async () => ({ items: [pod] }) }) } as unknown as Client;
   const request = { path: "/", store: "claim a", body: body.promise, purpose: "read" };
   await expect(
@@ -34,13 +35,12 @@ test("only Pods with the right store and a recent agent are asked", async () => 
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
   const runtime = { namespace: "default", name: "r" };
-  const add = (name: string, arg: string, first = "setup") =>
+  const add = (name: string, arg: string, marks = currentAgent) =>
     plane.create(
       pods,
       {
-        metadata: { ...runtime, name, labels: { [labels.runtime]: runtime.name } },
+        metadata: { ...runtime, name, labels: { [labels.runtime]: runtime.name }, annotations: marks },
         spec: {
-          initContainers: [{ name: first, image: "x" }],
           containers: [{ name: "runtimed", image: "x", args: [arg] }],
         },
       },
@@ -52,7 +52,7 @@ test("only Pods with the right store and a recent agent are asked", async () => 
   await add("no-store", "agent");
   await add("other-store", '--artifact-bucket={"bucket":"b","prefix":"old"}');
   await add("invalid", '--artifact-bucket={"bucket":"b","prefix":1}');
-  await add("old-release", '--artifact-bucket={"bucket":"b"}', "kruntimes-injector");
+  await add("old-release", '--artifact-bucket={"bucket":"b"}', { [annotations.agentVersion]: "9" });
   await expect(send()).rejects.toMatchObject({ reason: "NoAgent" });
   await add("right", '--artifact-bucket={"bucket":"b"}');
   await expect(send()).rejects.toThrow("asked right");

@@ -6,7 +6,7 @@ import type { AgentLink } from "#agent-link/port.ts";
 import { describeStore } from "#api/artifacts/store-location.ts";
 import { noAgentReason } from "#api/artifacts/upload-api.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
+import { isAgentTooOld } from "#api/runtimes/agent-version.ts";
 import { readAll } from "#files/bytes.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { statusError } from "#kube/http-status.ts";
@@ -34,8 +34,6 @@ interface AgentRequest {
   readonly path: string;
   /** The location of the store that the agent must have. If undefined, any store is accepted. */
   readonly store: string | undefined;
-  /** The oldest agent that understands the request. Default: the first version with uploads and results. */
-  readonly agentVersion?: number | undefined;
   /** If this is a promise, the connection is opened while it is pending. */
   readonly body: unknown;
   /** Completes the sentence "no Pod could ...". */
@@ -78,9 +76,9 @@ export async function callStoreAgent<T>(
   throw new StatusError(failure(503, "ServiceUnavailable", message), retryMs);
 }
 
-function canServe(pod: Pod, { store, agentVersion = agentVersions.batches }: AgentRequest): boolean {
+function canServe(pod: Pod, { store }: AgentRequest): boolean {
   const podStore = describeStore(storeOfPod(pod));
-  return podStore !== undefined && podStore === (store ?? podStore) && agentVersionOf(pod) >= agentVersion;
+  return podStore !== undefined && podStore === (store ?? podStore) && !isAgentTooOld(pod);
 }
 
 async function send<T>(

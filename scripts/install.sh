@@ -121,6 +121,14 @@ install_release() {
     fail_in "$1" "could not install the Helm release \"$2\" in namespace $1."
 }
 
+# An agent that is two releases old can delete data that it does not know. See api/runtimes/agent-version.ts.
+oldest_agent=10 oldest_release=0.6.0
+old_pods=$(kubectl get pods --all-namespaces --selector kruntimes.io/runtime --no-headers \
+  --output 'custom-columns=NAMESPACE:.metadata.namespace,NAME:.metadata.name,VERSION:.metadata.annotations.kruntimes\.io/agent-version' |
+  awk -v oldest=$oldest_agent '$3 + 0 < oldest && ++count <= 10 { print "  " $1 "/" $2 }')
+[ -z "$old_pods" ] || fail "some Runtime Pods are from a release before $oldest_release, and an upgrade cannot skip a release:" "$old_pods" \
+  "Upgrade one release at a time up to $oldest_release, wait until these Pods are deleted, and run this command again."
+
 existing=$(helm list --namespace "$namespace" --deployed --failed --pending --short --filter '^runtimes$')
 if [ -z "$existing" ]; then
   runtimes=(

@@ -4,7 +4,7 @@
  */
 
 import { annotations } from "../labels.ts";
-import type { AgentPod } from "../runtimes/agent-version.ts";
+import type { AgentPod } from "../runtimes/agent-pod.ts";
 
 export const referenceReviewsPath = (namespace: string): string =>
   `/apis/archive.kruntimes.io/v1alpha1/namespaces/${namespace}/referencereviews`;

@@ -29,13 +29,19 @@ export const resultStoreOf = ({ store }: Pick<Ledger, "store">): string | undefi
 export function readLedger(stored: StoredLedger | undefined, completions: number): Ledger {
   if (stored === undefined)
     return { pending: span(0, completions), failed: [], segments: [], chunks: [], nextChunk: 0 };
-  return {
+
+  const ledger = {
     ...stored,
     pending: unpackIndexes(stored.pending),
     failed: unpackIndexes(stored.failed),
     segments: unpackIndexes(stored.segments),
     chunks: stored.chunks.map((chunk) => ({ ...chunk, indexes: unpackIndexes(chunk.indexes) })),
   };
+
+  // Stored data: e3f56b6 did not record the store. Finished items without a segment prove that the Batch had none.
+  const hadNoStore =
+    ledger.store === undefined && ledger.segments.length === 0 && hasFinishedItems(ledger, completions);
+  return hadNoStore ? { ...ledger, store: noStore } : ledger;
 }
 
 export const writeLedger = (ledger: Ledger): StoredLedger => ({

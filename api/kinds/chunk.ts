@@ -131,7 +131,8 @@ export const ChunkSpec = Type.Object(
     maxFailed: Type.Optional(Amount("The chunk starts no more items when more than this number have failed.")),
     usesFiles: Type.Optional(
       Type.Boolean({
-        description: "Whether the Batch has input files, keeps files, or uses artifacts for its items or results.",
+        description:
+          "Set only by the controller of release 0.6.0, which requires the confirmation in `status.chunk.usesFiles`.",
       }),
     ),
     combine: Type.Optional(

@@ -7,8 +7,6 @@ export const podContainers = {
   runtime: "runtime",
   /** The agent, a native sidecar. */
   agent: "runtimed",
-  /** Reserved, because Pods of earlier releases have an init container with this name. */
-  injector: "kruntimes-injector",
 } as const;
 
 /** The prefix of the containers that run the services of a workspace. */

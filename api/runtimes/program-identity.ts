@@ -3,7 +3,7 @@
 import type { IdentityRequest, RuntimeIdentity } from "../kinds/program-identity.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import { forbidden } from "../validation/rule.ts";
-import { type AgentPod, agentFlag } from "./agent-version.ts";
+import { type AgentPod, agentFlag } from "./agent-pod.ts";
 
 /** Returns why a Runtime cannot provide the identity that a Run requests. */
 export function identityErrors(

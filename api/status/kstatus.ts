@@ -41,7 +41,7 @@ export function withKstatus<S extends PhasedStatus>(kind: keyof typeof outcomes,
   return { ...status, conditions: setCondition(conditions, progress, now) };
 }
 
-export function withoutReconciling<S extends PhasedStatus>(status: S): S {
+function withoutReconciling<S extends PhasedStatus>(status: S): S {
   const { conditions: all, ...rest } = status;
   const conditions = removeCondition(all, "Reconciling");
   return conditions.length === 0 ? (rest as S) : { ...status, conditions };

@@ -53,7 +53,7 @@ function checkManagedFields(container: Readonly<Record<string, unknown>>): Field
 type At = ReturnType<typeof containersOf>[number];
 
 function reservedName({ path, container: { name } }: At): FieldError[] {
-  if (name !== podContainers.agent && name !== podContainers.injector) {
+  if (name !== podContainers.agent) {
     if (name !== podContainers.runtime || path === first) return [];
     return [
       invalid(`${path}.name`, "only the first container can be named runtime", "Give this container another name."),

@@ -63,10 +63,6 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
     object: runtime(pod({ containers: [container, { name: "runtimed", image: "x" }] })),
     rejected: [`${spec}.containers[1].name`],
   },
-  "an init container named like the injector": {
-    object: runtime(pod({ initContainers: [{ name: "kruntimes-injector", image: "x" }] })),
-    rejected: [`${spec}.initContainers[0].name`],
-  },
   "a custom command": {
     object: runtime(first({ command: ["sleep"], args: ["1"] })),
     rejected: [`${spec}.containers[0].command`, `${spec}.containers[0].args`],

@@ -14,7 +14,7 @@ data:
       return { status = "Progressing", message = "Waiting for kruntimes to observe the latest change" }
     end
 
-    -- Objects that failed under an earlier release have no Stalled condition.
+    -- Stored data: objects that failed before release 0.2.0 have no Stalled condition.
     local failure = conditions["Stalled=True"] or conditions["Succeeded=False"]
     if failure or status.phase == "Lost" then
       return { status = "Degraded", message = (failure or status).message }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { kinds } from "#api/crd/kinds.ts";
-import { labels } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import { createClient } from "#kube/client.ts";
 import { type ApiRequest, StatusError, type Transport } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
@@ -17,6 +17,10 @@ const deployment = (version: string) => (component: string) => ({
   status: { readyReplicas: 1 },
 });
 const installed = (version: string) => ({ items: ["scheduler", "controller", "webhook"].map(deployment(version)) });
+const runtimePod = (name: string, version?: string) => ({
+  metadata: { namespace: "n", name, ...(version && { annotations: { [annotations.agentVersion]: version } }) },
+  spec: { containers: [] },
+});
 const service = (status: string) => ({
   status: { conditions: [{ type: "Available", status, reason: "MissingEndpoints", message: "none" }] },
 });
@@ -57,6 +61,12 @@ test.each<[typeof healthyCluster, string[]]>([
     ["BROKEN archive: lost"],
   ],
   [{ "/version": { gitVersion: "v1.31.2", minor: "31+" } }, ["BROKEN versions: Kubernetes v1.31.2 is too old"]],
+  [
+    { "/pods": { items: [runtimePod("first"), runtimePod("old", "9"), runtimePod("last", "10")], metadata: {} } },
+    ["first", "old"].map(
+      (name) => `BROKEN agents: Pod n/${name} is from a release before 0.6.0, so it is too old to get work`,
+    ),
+  ],
   [{ "/deployments": installed("0.9.0") }, ["warning versions: Kubernetes v1.34.4, kruntimes 0.9.0, krt 1.0.0"]],
   [
     {

@@ -1,4 +1,5 @@
 import { StatusError } from "#kube/transport.ts";
+import { agents } from "./agents.ts";
 import { archive } from "./archive.ts";
 import { includedStores, objects } from "./capacity.ts";
 import { confinement } from "./confinement.ts";
@@ -24,6 +25,7 @@ export async function* runChecks(context: CheckContext): AsyncGenerator<Finding 
     ...(isInstalled && {
       versions,
       components,
+      agents,
       spread,
       certificates,
       APIServices: apiServices,

@@ -2,8 +2,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
-import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
-import { pods } from "#kube/builtin.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { openOnRoute } from "#sdk/sessions/open.ts";
@@ -76,7 +74,6 @@ export async function runInteractively(
   cluster: ClusterContext,
 ): Promise<ExitCode> {
   const { env } = cluster;
-  await rejectOldPod(command.workspace, cluster);
 
   const session = await open(command.run, timeout, idleTimeout, cluster).catch((cause: unknown) => {
     if (!(cause instanceof SessionEndedError)) throw cause;
@@ -93,24 +90,6 @@ export async function runInteractively(
   // The cursor is usually after a prompt.
   if (command.interaction === "terminal") env.err.write("\n");
   throw result.reason instanceof SessionEndedError ? endedEarly(session.name, ended, result.reason) : result.reason;
-}
-
-/** The scheduler would keep the session waiting forever, because only a saved workspace can change its Pod. */
-async function rejectOldPod({ status }: PersistentWorkspace, { client, namespace, env }: ClusterContext) {
-  const name = status?.save?.archive === undefined ? status?.boundPod : undefined;
-  // A user who may not read Pods gets the scheduler's message instead.
-  const pod =
-    name &&
-    (await client
-      .of(pods)
-      .get({ name, namespace })
-      .catch(() => undefined));
-  if (!pod || agentVersionOf(pod) >= agentVersions.workspaceSessions) return;
-
-  throw new CliError(`cannot open a session in the job, because its Pod ${name} runs an older release of kruntimes`, {
-    advice: `Use \`${env.invokedAs} ${withoutInput}\`, or run the job again after its Runtime has been updated.`,
-    exitCode: exitCodes.rejected,
-  });
 }
 
 function open({ metadata, spec }: Unnamed<Run>, timeoutMs: number, idleMs: number, cluster: ClusterContext) {

@@ -1,10 +1,9 @@
 /** Records in the ledger what the chunks have reported. Recording the same report again changes nothing. */
 
 import { firstSegmentOf } from "#api/batches/children.ts";
-import { type Chunk, type Ledger, resultStoreOf } from "#api/batches/ledger.ts";
+import type { Chunk, Ledger } from "#api/batches/ledger.ts";
 import { unpackIndexes } from "#api/batches/packed-indexes.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
-import type { Run } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import type { ChunkFailure } from "#machines/batch/status.ts";
 import { exponentialDelay } from "#util/backoff.ts";
@@ -32,18 +31,16 @@ export function account({ runs, absent, earlier }: ObservedState, before: Ledger
     const { phase, reason = "", message, chunk: report } = run?.status ?? {};
     const absence = absent.get(old.number);
     let chunk = old;
-    const isRecorded = report !== undefined && !lacksResults(ledger, report) && !lacksFiles(run, report);
-    if (isRecorded) [ledger, chunk] = record(ledger, chunk, report);
+    if (report !== undefined) [ledger, chunk] = record(ledger, chunk, report);
     if (absence === undefined && !isTerminal(phase)) {
       ledger = { ...ledger, chunks: [...ledger.chunks, chunk] };
       continue;
     }
 
     ledger = { ...ledger, pending: unite(ledger.pending, chunk.indexes) };
-    if ((phase === "Succeeded" && isRecorded) || phase === "Cancelled") continue;
+    if ((phase === "Succeeded" && report !== undefined) || phase === "Cancelled") continue;
 
-    const end =
-      phase === "Succeeded" ? "stored no results, because its Pod is outdated" : `failed (${reason}): ${message}`;
+    const end = phase === "Succeeded" ? "did not report its items" : `failed (${reason}): ${message}`;
     const problem = clip(absence?.message ?? `Run ${run?.metadata.name} ${end}`);
     ledger = backOff(ledger, chunk, problem, now);
     // As in a Job, a Run that cannot be created, for example because of a quota, does not count against the limit.
@@ -52,16 +49,6 @@ export function account({ runs, absent, earlier }: ObservedState, before: Ledger
   }
 
   return { ledger, failures };
-}
-
-/** During an upgrade, the scheduler of the previous release can still assign a chunk to a Pod without a store. */
-const lacksResults = (ledger: Ledger, { segments, succeeded, failed }: ChunkReport): boolean =>
-  resultStoreOf(ledger) !== undefined && segments === 0 && (succeeded !== "" || failed !== "");
-
-/** That scheduler can also assign a chunk to an agent that ignores its files, or the results to copy. */
-function lacksFiles(run: Run | undefined, { usesFiles, copied }: ChunkReport): boolean {
-  const chunk = run?.spec.mode?.task?.chunk;
-  return (chunk?.usesFiles === true && usesFiles !== true) || (chunk?.copy !== undefined && copied !== true);
 }
 
 /** Moves the finished items out of a chunk, and makes the items that it will not start pending again. */

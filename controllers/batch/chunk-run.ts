@@ -1,4 +1,4 @@
-import { completionsOf, hasItemDirectories, linesOf } from "#api/batches/children.ts";
+import { completionsOf, linesOf } from "#api/batches/children.ts";
 import type { Chunk, Ledger } from "#api/batches/ledger.ts";
 import { packIndexes } from "#api/batches/packed-indexes.ts";
 import type { Batch } from "#api/kinds/batch.ts";
@@ -43,7 +43,6 @@ export function buildChunk(
   const { name, uid, namespace = "" } = metadata;
   const { source, handler, maxFailedIndexes } = spec;
   const items = combines || copies ? undefined : spec.items;
-  const usesFiles = hasItemDirectories(spec) || spec.combine === true || items?.artifact !== undefined;
   const combine = combines && {
     completions: completionsOf(spec),
     failed: packIndexes(combines.failed),
@@ -60,7 +59,6 @@ export function buildChunk(
       timeSliceMs: sliceMs,
       ...(store !== undefined && { store }),
       ...pick(spec, "handler", "itemTimeout", "backoffLimitPerIndex", "keepFiles"),
-      ...(usesFiles && { usesFiles }),
       ...(combine && { combine }),
       ...(copies && { copy: pick(copies, "batchUid", "segments") }),
       ...(items && { items: items.inline === undefined ? items : { ...items, inline: trimmed(inline().join("")) } }),

@@ -14,13 +14,9 @@ export const storeOf = ({ spec }: Runtime): string => describeStore(spec.artifac
 /** Records the store. A Batch follows a change of its Runtime's store only while no item is running or finished. */
 export function chooseStore({ batch, runtime, runs }: ObservedState, ledger: Ledger): Ledger {
   if (runtime === undefined || ledger.store === storeOf(runtime)) return ledger;
+  if (ledger.store === undefined) return { ...ledger, store: storeOf(runtime) };
 
   const hasResults = hasFinishedItems(ledger, completionsOf(batch.spec));
-  if (ledger.store === undefined) {
-    // An earlier release may have started the Batch on Pods without a store.
-    return { ...ledger, store: hasResults && ledger.segments.length === 0 ? noStore : storeOf(runtime) };
-  }
-
   const isRunning = ledger.chunks.some(({ number }) => (runs.get(number)?.status?.phase ?? "Pending") !== "Pending");
   if (hasResults || isRunning) return ledger;
   return { ...ledger, store: storeOf(runtime), pending: unfinishedOf(ledger), chunks: [] };

@@ -1,7 +1,6 @@
 /** Chooses the Pod of a Pending workspace, or explains why there is none yet. */
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import { agentVersionOf, agentVersionToRestore } from "#api/runtimes/agent-version.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { hasSpaceFor, restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { isDraining, isReady, spaceOf } from "#controllers/pods.ts";
@@ -40,20 +39,17 @@ export function choosePod(state: BindingState & ReconcileTime): Pod | undefined 
   const pod = awaitsFirstRun(workspace)
     ? candidates.find(({ metadata }) => nominatedPodUIDs.includes(metadata.uid))
     : podByHash(state);
-  if (pod === undefined || !canRestore(pod, workspace)) return undefined;
+  if (pod === undefined) return undefined;
 
   const created = parseTime(workspace.metadata.creationTimestamp) ?? 0;
   return areOutdated && !hasPassed(created + maxUpdateWaitMs) ? undefined : pod;
 }
 
-const canRestore = (pod: Pod, { spec: { restoreFrom } }: PersistentWorkspace): boolean =>
-  restoreFrom === undefined || agentVersionOf(pod) >= agentVersionToRestore(restoreFrom.archive);
-
 const hasSpace = (pod: Pod, workspace: PersistentWorkspace): boolean =>
   hasSpaceFor(spaceOf(pod), restoreBytesOf(workspace));
 
 function podByHash({ workspace, candidates }: BindingState): Pod | undefined {
-  const suitable = candidates.filter((pod) => canRestore(pod, workspace) && hasSpace(pod, workspace));
+  const suitable = candidates.filter((pod) => hasSpace(pod, workspace));
   const sorted = suitable.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   return sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
 }

@@ -29,7 +29,6 @@ function runtimeWith(spec: Partial<RuntimeSpec>, generation = 1): Runtime {
 const cordons = fc.record({
   hasPod: usually,
   isCordoned: usually,
-  version: oneOf(7, 8, 9, 9),
   isOfJob: usually,
   hasTtl: rarely,
   isDedicated: rarely,
@@ -38,9 +37,9 @@ const cordons = fc.record({
 });
 
 test("only a running job that can be saved waits on a cordoned node for another Pod", () =>
-  forAll(cordons, 300, ({ hasPod, isCordoned, version, isOfJob, hasTtl, isDedicated, phase, saves }) => {
+  forAll(cordons, 300, ({ hasPod, isCordoned, isOfJob, hasTtl, isDedicated, phase, saves }) => {
     const caches = new Caches();
-    const marks = { [annotations.agentVersion]: `${version}`, ...(isCordoned && { [annotations.cordonedAt]: time }) };
+    const marks: Record<string, string> = isCordoned ? { [annotations.cordonedAt]: time } : {};
     if (hasPod) caches.put("pods", marked(makePod("old"), marks));
     if (saves !== undefined) caches.put("runtimes", runtimeWith({ saveWorkspaces: saves }));
 
@@ -56,7 +55,7 @@ test("only a running job that can be saved waits on a cordoned node for another 
 
     const isRunningJob = isOfJob && !hasTtl && phase === "Bound";
     expect(needsDestination(workspace, caches.informers)).toBe(
-      hasPod && isCordoned && version >= 8 && isRunningJob && !isDedicated && saves === true,
+      hasPod && isCordoned && isRunningJob && !isDedicated && saves === true,
     );
   }));
 
@@ -64,7 +63,7 @@ test("only a running job that can be saved waits on a cordoned node for another 
 const withoutSlot = ["finished", "dedicated", "unbound", "onOldPod"];
 
 const pools = fc.record({
-  pods: fc.array(oneOf("usable", "usable", "usable", "full disk", "old agent"), { maxLength: 2, size: "max" }),
+  pods: fc.array(oneOf("usable", "usable", "usable", "full disk"), { maxLength: 2, size: "max" }),
   jobs: fc.array(
     fc.record({
       state: oneOf("inStep", "betweenSteps", "betweenSteps", "leaving", "arriving", ...withoutSlot),
@@ -109,7 +108,6 @@ test("a job has a destination if it fits on the other Pods, after their own jobs
     caches.put("runtimes", runtimeWith({}));
     const ready = pods.map((state, n) =>
       marked(makePod(`pod-${n}`), {
-        [annotations.agentVersion]: state === "old agent" ? "7" : "8",
         ...(state === "full disk" && { [annotations.diskPressure]: time }),
       }),
     );

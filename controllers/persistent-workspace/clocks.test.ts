@@ -4,6 +4,7 @@ import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { createPersistentWorkspace } from "./index.ts";
 
@@ -23,7 +24,13 @@ beforeEach(async () => {
   await plane.create(
     pods,
     {
-      metadata: { name: "p", namespace, labels: own, ownerReferences: [controllerReference(replicaSets, set)] },
+      metadata: {
+        name: "p",
+        namespace,
+        labels: own,
+        annotations: currentAgent,
+        ownerReferences: [controllerReference(replicaSets, set)],
+      },
       spec: { ...spec, nodeName: "n" },
     },
     { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },

@@ -2,9 +2,9 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 import { timestamp } from "#util/time.ts";
 import { createPersistentWorkspace } from "./index.ts";
 
@@ -15,8 +15,6 @@ beforeEach(async () => {
   await plane.start((deps, informers) => [createPersistentWorkspace(deps, informers)]);
 });
 afterEach(() => plane.stop());
-
-const currentAgent = { [annotations.agentVersion]: `${agentVersions.current}` };
 
 /** Creates a Runtime and its ReplicaSet, as the pool controller would. */
 async function pool() {

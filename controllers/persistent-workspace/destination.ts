@@ -5,7 +5,6 @@
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { keyOf, objectKey } from "#api/meta.ts";
-import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
 import { capacityOfSize, sizeFor, sizeOfPod } from "#api/runtimes/sizes.ts";
 import { sizingOf } from "#api/runtimes/spec.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
@@ -22,8 +21,6 @@ export function needsDestination(workspace: PersistentWorkspace, informers: Info
   const pod = informers.pods.get(objectKey(workspace.metadata.namespace, workspace.status?.boundPod));
   if (pod === undefined || cordonTimeOf(pod) === undefined) return false;
   if (!isOfRunningJob(workspace) || hasIsolatedPod(workspace)) return false;
-  // An older agent would let the included store shut down before the save.
-  if (agentVersionOf(pod) < agentVersions.expectedSaves) return false;
   return informers.runtimes.get(runtimeKeyOf(workspace))?.spec.saveWorkspaces === true;
 }
 
@@ -48,9 +45,7 @@ export function hasDestination(workspace: PersistentWorkspace, ready: readonly P
   const sizing = sizingOf(informers.runtimes.get(runtime)?.spec ?? {});
   const sizeOfJob = (job: PersistentWorkspace) => sizeFor(requestOfJob(job, informers).requests, sizing);
   const size = sizeOfJob(workspace);
-  const pods = ready.filter(
-    (pod) => sizeOfPod(pod) === size && !hasDiskPressure(pod) && agentVersionOf(pod) >= agentVersions.exactWorkspaces,
-  );
+  const pods = ready.filter((pod) => sizeOfPod(pod) === size && !hasDiskPressure(pod));
   // A short Run must not cancel a save. The job will be first in line for the next free slot.
   if (isLeaving(workspace) || pods.length === 0) return pods.length > 0;
 

@@ -2,7 +2,6 @@ import { describeStore } from "#api/artifacts/store-location.ts";
 import type { PersistentWorkspace, WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { isDeleting } from "#api/meta.ts";
-import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
 import { hasJobEnded } from "#api/workspaces/job-end.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
 import { pendingRestore, pendingSave, reportOn, retriedError } from "#api/workspaces/save.ts";
@@ -43,8 +42,6 @@ export function saveSupportOf(
   pod: Pod | undefined,
   template: PodTemplateSpec | undefined,
 ): SaveSupport {
-  if (pod !== undefined && agentVersionOf(pod) < agentVersions.savedWorkspaces)
-    return { problem: "the Pod belongs to an earlier release of kruntimes, which cannot save workspaces" };
   if (runtime && template && describeStore(storeOfPod(template)) !== describeStore(runtime.artifactStore))
     return { problem: "the Pod does not have the Runtime's current artifact store" };
   // A rollout deletes the ReplicaSet while its last Pod is still terminating.

@@ -2,6 +2,7 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { isDeleting, objectKey } from "#api/meta.ts";
+import { isAgentTooOld } from "#api/runtimes/agent-version.ts";
 import { podProblemOf } from "#api/runtimes/pod-problem.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { hasPodEnded, isDraining, isIsolated, isReady } from "#controllers/pods.ts";
@@ -14,7 +15,7 @@ export const candidatePods = (runtimeKey: string, informers: Informers): Pod[] =
   informers.pods.byIndex("runtime", runtimeKey).filter((pod) => isCandidate(pod) && isOfPool(pod, informers));
 
 export const isCandidate = (pod: Pod): boolean =>
-  isReady(pod) && !isDeleting(pod) && !hasPodEnded(pod) && !isDraining(pod) && !isIsolated(pod);
+  isReady(pod) && !isDeleting(pod) && !hasPodEnded(pod) && !isDraining(pod) && !isIsolated(pod) && !isAgentTooOld(pod);
 
 /** A label alone does not make a Pod part of a pool. The Pod must belong to one of the Runtime's ReplicaSets. */
 export function isOfPool(pod: Pod, informers: Informers): boolean {

@@ -2,7 +2,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { gracePeriodOf } from "#api/runs/grace-period.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
+import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import { podContainers, podPaths, podPorts, podVolumes, referencePaths } from "#api/runtimes/pod-layout.ts";
 import { identityArgs } from "#api/runtimes/program-identity.ts";
 import { capacityOf, drainTimeoutOf, logBudgetOf } from "#api/runtimes/spec.ts";
@@ -97,7 +97,7 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
         ...metadata.annotations,
         ...storeAccess(runtime.spec.artifactStore)?.annotations?.(allButAgent),
         ...(terminationGracePeriod && { [annotations.gracePeriod]: terminationGracePeriod }),
-        [annotations.agentVersion]: String(agentVersions.current),
+        [annotations.agentVersion]: String(currentAgentVersion),
         ...(settings.hasArchive && { [annotations.archiveAware]: "true" }),
         [annotations.capacity]: stableJson(capacityOf(runtime.spec) ?? {}),
       },

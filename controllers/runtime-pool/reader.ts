@@ -5,7 +5,7 @@
 
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
-import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
+import { agentVersionOf, currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import { podContainers, podVolumes } from "#api/runtimes/pod-layout.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
@@ -31,7 +31,7 @@ export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | und
 }
 
 const isCurrent = (reader: PodTemplateSpec, { artifactStore }: Runtime["spec"]): boolean =>
-  agentVersionOf(reader) === agentVersions.current &&
+  agentVersionOf(reader) === currentAgentVersion &&
   jsonEqual(storeAccess(storeOfPod(reader))?.args, storeAccess(artifactStore)?.args);
 
 /**

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { annotations } from "#api/labels.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { archiveName } from "#api/workspaces/archive.ts";
 import { formatSpace } from "#api/workspaces/disk-space.ts";
 import { trimRun } from "./caches.ts";
@@ -21,9 +20,7 @@ class Fixture extends FakeCluster {
   }
 
   setPod(...[name, options]: Parameters<typeof makePod>): void {
-    const pod = makePod(name, options);
-    const current = { ...pod.metadata.annotations, [annotations.agentVersion]: `${agentVersions.current}` };
-    this.pods.set({ ...pod, metadata: { ...pod.metadata, annotations: current } });
+    this.pods.set(makePod(name, options));
   }
 
   setWorkspace(name: string, pod?: string): void {
@@ -198,12 +195,11 @@ test("a sequence, and a Run that it may wait for, can use a Pod that is reserved
 
 const gibibyte = 2 ** 30;
 
-function setSpace(cluster: Fixture, name: string, free: number, version: number = agentVersions.current): void {
+function setSpace(cluster: Fixture, name: string, free: number): void {
   const pod = makePod(name, { capacity: { runs: 4 } });
   const space = formatSpace({ freeBytes: free * gibibyte, totalBytes: 10 * gibibyte });
   const marks = {
     ...pod.metadata.annotations,
-    [annotations.agentVersion]: `${version}`,
     [annotations.diskSpace]: space,
   };
   cluster.pods.set({ ...pod, metadata: { ...pod.metadata, annotations: marks } });
@@ -226,13 +222,17 @@ test("a restore is assigned to a Pod with space that no other restore is about t
   expect(cluster.podsOf("w-1", "x-1")).toEqual(["b?", "a?"]);
 });
 
-test("a Pod of release 0.3.0 gets only the archives of its own version", () => {
+test("a session that has been paused resumes on a Pod with space for its saved files", () => {
   const cluster = new Fixture(4);
-  setSpace(cluster, "a", 10, agentVersions.savedWorkspaces);
-  restore(cluster, "w", archiveName("w", 1));
-  restore(cluster, "x", "uid-1.0a1b2c3d");
-  cluster.elapse(2 * maxUpdateWaitMs);
-  expect(cluster.podsOf("w-1", "x-1")).toEqual([undefined, "a?"]);
+  setSpace(cluster, "a", 3);
+  cluster.runs.set(makeRun("session", { spec: { mode: { session: {} } } }));
+  expect(cluster.podsOf("session")).toEqual(["a"]);
+
+  setSpace(cluster, "b", 10);
+  cluster.runs.set(makeRun("neighbor", { status: { phase: "Running", assignedPod: "b", assignedPodUID: "uid-b" } }));
+  const snapshot = { sizeBytes: 6 * gibibyte } as ArtifactRef;
+  cluster.runs.set(makeRun("session", { spec: { mode: { session: {} } }, status: { phase: "Pending", snapshot } }));
+  expect(cluster.podsOf("session")).toEqual(["b"]);
 });
 
 test.each([

@@ -1,6 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
 import { objectKey } from "#api/meta.ts";
-import { agentVersionToRestore } from "#api/runtimes/agent-version.ts";
 import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { jsonEqual } from "#util/json.ts";
 import { DueSet } from "./due-set.ts";
@@ -170,11 +169,10 @@ export class Bookings {
     const workspace = this.#objects.workspace(workspaceKeyOf(run));
     if (workspace?.spec.restoreFrom === undefined) return first;
 
-    const agentVersion = Math.max(run.agentVersion, agentVersionToRestore(workspace.spec.restoreFrom.archive));
     const diskBytes = (run.diskBytes ?? 0) + restoreBytesOf(workspace);
     // A sequence that had to leave its Pod comes before new work of its priority.
     const priority = run.group === "" ? run.priority : run.priority + 0.5;
-    return { ...first, usesStore: true, agentVersion, priority, diskBytes };
+    return { ...first, usesStore: true, priority, diskBytes };
   }
 
   #rebook(key: string, { booking: old }: BookingPlan, { booking }: BookingPlan): void {

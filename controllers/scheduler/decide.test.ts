@@ -62,7 +62,7 @@ interface Waits {
 }
 
 const deleting = new FakeClusterState("p");
-deleting.bash = { uid: "u", agentVersion: 0, deleting: true, capacity: { runs: 2 }, references: [] };
+deleting.bash = { uid: "u", deleting: true, capacity: { runs: 2 }, references: [] };
 
 const waits: Record<string, Waits> = {
   "no Runtime": {

@@ -220,7 +220,6 @@ function expectNoRunForgotten(cluster: FakeCluster): void {
   const state = {
     runtime: () => ({
       uid: "uid-bash",
-      agentVersion: 0,
       deleting: false,
       capacity: { runs: 2, gpu: 1 },
       references: [],

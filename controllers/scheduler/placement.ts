@@ -88,7 +88,7 @@ function takeCapacity(state: EngineState, entry: Entry, { view, key }: PodState)
   const epoch = (object.status?.assignmentEpoch ?? 0) + 1;
   wakeAfterCharges(state, state.ledger.assume(run, key, epoch));
   state.bookings.runChanged(run, object);
-  return { run, intent: { kind: "assign", pod: view.name, podUID: view.uid }, agentVersion: view.agentVersion };
+  return { run, intent: { kind: "assign", pod: view.name, podUID: view.uid } };
 }
 
 function blockClass(state: EngineState, entry: Entry, waiting: Waiting): void {

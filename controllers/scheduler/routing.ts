@@ -5,7 +5,7 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { objectKey } from "#api/meta.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import { requiredAgentVersion } from "#api/runtimes/agent-version.ts";
+import { downloadBytesOf } from "#api/workspaces/disk-space.ts";
 import { jsonEqual } from "#util/json.ts";
 import { claimMs } from "./claims.ts";
 import type { EngineState } from "./engine-state.ts";
@@ -145,8 +145,8 @@ function removeRun(state: EngineState, uid: string): void {
 function updateWorkload(state: EngineState, object: Run): Workload {
   const { uid, labels = {} } = object.metadata;
   const known = state.workloads.get(uid);
-  // A session that has been paused needs an agent that can restore its files.
-  if (known?.agentVersion === requiredAgentVersion(object) && jsonEqual(known.labels, labels)) return known;
+  // A session that has been paused needs disk space for its saved files.
+  if (known && (known.diskBytes ?? 0) === downloadBytesOf(object) && jsonEqual(known.labels, labels)) return known;
 
   const run = workloadOf(object, known?.arrival ?? state.arrivals++);
   state.workloads.set(uid, run);

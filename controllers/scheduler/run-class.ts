@@ -122,7 +122,6 @@ export function classKey(run: Workload, withLabels = false): string {
     run.acceptsOutdatedPod ?? false,
     run.references,
     run.store ?? run.usesStore,
-    run.agentVersion,
     run.diskBytes ?? 0,
     selective ? [required.map((term) => term.key), requiredAnti.map((term) => term.key)] : null,
     selective || withLabels ? run.labels : null,

@@ -8,8 +8,6 @@ import type { Workload } from "./workload.ts";
 export interface Task {
   readonly run: Workload;
   readonly intent: Intent;
-  /** For an assignment, the version of the agent that writes the next status. */
-  readonly agentVersion?: number;
 }
 
 export type WriteResult =

@@ -1,8 +1,6 @@
 import { expect, test } from "vitest";
 import type { RuntimeIdentity } from "#api/kinds/program-identity.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { annotations } from "#api/labels.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import type { PodTemplateSpec } from "#kube/builtin.ts";
 import { featuresOfPod } from "./pod-view.ts";
@@ -10,16 +8,6 @@ import { desiredFeatures, isUpToDate } from "./up-to-date.ts";
 
 const matchesRuntime = (pod: PodTemplateSpec, runtime: RuntimeSpec) =>
   isUpToDate(featuresOfPod(pod), desiredFeatures(runtime));
-
-test("a new workspace avoids a Pod that could never start a step with limits", () => {
-  const spec = { containers: [{ name: "runtime", image: "bash" }] };
-  const isUsable = (version: number) =>
-    matchesRuntime(
-      { metadata: { annotations: { [annotations.agentVersion]: `${version}` } }, spec },
-      { template: { spec } },
-    );
-  expect([agentVersions.limits - 1, agentVersions.current].map(isUsable)).toEqual([false, true]);
-});
 
 test.each<[RuntimeIdentity | undefined, boolean]>([
   [undefined, false],

@@ -1,7 +1,6 @@
 import { describeStore } from "#api/artifacts/store-location.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { listedKeys } from "#api/runs/references.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 
 /**
  * How long a workspace waits for an up-to-date Pod. A quota or a full cluster may prevent such a Pod from ever
@@ -19,7 +18,6 @@ export interface PodFeatures {
   readonly requiresConfinement?: true;
   /** The ServiceAccount whose tokens programs can get. */
   readonly serviceAccountName?: string | undefined;
-  readonly agentVersion: number;
 }
 
 export function desiredFeatures(spec: RuntimeSpec): PodFeatures {
@@ -28,7 +26,6 @@ export function desiredFeatures(spec: RuntimeSpec): PodFeatures {
     store: describeStore(spec.artifactStore),
     ...(spec.confinement === "Required" && { requiresConfinement: true }),
     serviceAccountName: spec.identity?.serviceAccountName,
-    agentVersion: spec.saveWorkspaces ? agentVersions.savedWorkspaces : agentVersions.limits,
   };
 }
 
@@ -38,7 +35,6 @@ export function desiredFeatures(spec: RuntimeSpec): PodFeatures {
  */
 export function isUpToDate(pod: PodFeatures, desired: PodFeatures): boolean {
   return (
-    pod.agentVersion >= desired.agentVersion &&
     pod.store === desired.store &&
     (!desired.requiresConfinement || pod.requiresConfinement === true) &&
     pod.serviceAccountName === desired.serviceAccountName &&

@@ -4,7 +4,6 @@ import { annotations, nodeTopology } from "#api/labels.ts";
 import { objectKey } from "#api/meta.ts";
 import { requiredKeys } from "#api/runs/references.ts";
 import { modeOf, requestsOf } from "#api/runs/spec.ts";
-import { requiredAgentVersion } from "#api/runtimes/agent-version.ts";
 import { downloadBytesOf } from "#api/workspaces/disk-space.ts";
 import { parseTime } from "#util/time.ts";
 import { compileSelector, type Labels, type Selector } from "./label-selector.ts";
@@ -80,8 +79,6 @@ export interface Workload {
   readonly usesStore: boolean;
   /** The location of the artifact store that its Pod must have, regardless of the Runtime's spec. */
   readonly store: string | undefined;
-  /** The oldest version of the agent that can execute it. */
-  readonly agentVersion: number;
   /** The disk space for the files that are downloaded or restored before it starts. */
   readonly diskBytes?: number;
   /** Set if the Run has `install`. See `package-keys.ts`. */
@@ -135,7 +132,6 @@ export function workloadOf(run: Run, arrival: number): Workload {
       source?.upload !== undefined ||
       (mode?.session !== undefined && run.spec.workspace === undefined),
     store: mode?.task?.chunk?.store,
-    agentVersion: requiredAgentVersion(run),
     ...(diskBytes > 0 && { diskBytes }),
     ...(packageKeys && { packageKeys }),
   };

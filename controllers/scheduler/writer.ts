@@ -1,7 +1,6 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
-import { withKstatus, withoutReconciling } from "#api/status/kstatus.ts";
+import { withKstatus } from "#api/status/kstatus.ts";
 import { withStatus } from "#api/status/with-status.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { Client } from "#kube/resource.ts";
@@ -49,9 +48,7 @@ export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> 
     // Include the version. Otherwise the same decision about the same Run would be rejected forever.
     if (status === undefined) return { kind: "superseded", version };
 
-    // An older agent would leave the condition on the finished Run.
-    const isOldAgent = (task.agentVersion ?? agentVersions.current) < agentVersions.kstatus;
-    const reported = isOldAgent ? withoutReconciling(status) : withKstatus("Run", status, clock.now());
+    const reported = withKstatus("Run", status, clock.now());
     return await send(run, withStatus(run, reported).status, task, deps);
   } catch (error) {
     logger.error("the status of a Run could not be computed", {

@@ -58,11 +58,8 @@ test("an agent's page is accepted only if it matches the hash in its name", asyn
   expect(await isPodRequested()).toBe(false);
 });
 
-test.each([
-  ["no agent", undefined],
-  ["only an agent of 0.5.0", [403, ""]],
-] as const)("with %s, clients wait for a temporary Pod", async (_, response) => {
-  const { read, isPodRequested } = await arrange(response);
+test("without an agent, clients wait for a temporary Pod", async () => {
+  const { read, isPodRequested } = await arrange();
   await expect(read()).rejects.toMatchObject({ runtime: "bash" });
   expect(await isPodRequested()).toBe(true);
 });

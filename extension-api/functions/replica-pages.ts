@@ -22,9 +22,6 @@ import { describeWait, isLongReady, requestTemporaryPod } from "../temporary-pod
 const maxAgents = 3;
 const responseTimeoutMs = 10_000;
 
-/** The agents of 0.5.0 do not serve pages. */
-class OldAgentError extends Error {}
-
 /** Returns the records of a page, or undefined if it was deleted or no log can be left. @throws LogUnavailableError */
 export type ReadPage = (
   owner: FunctionResource,
@@ -53,9 +50,7 @@ async function askAgents(
   const labelSelector = `${labels.runtime},!${labels.isolation}`;
   // The API server's cache is recent enough, because several agents are tried and clients retry.
   const { items } = await deps.client.of(pods).list({ namespace, labelSelector, resourceVersion: "0", signal });
-  // During an upgrade, only the newest Pods serve pages.
-  const createdAt = ({ metadata }: Pod) => metadata.creationTimestamp ?? "";
-  const agents = agentsAmong(items).toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)));
+  const agents = agentsAmong(items);
 
   let failure: LogUnavailableError | undefined;
   let mayBeStarting = true;
@@ -65,7 +60,7 @@ async function askAgents(
     } catch (error) {
       failure = new LogUnavailableError(`Pod ${pod.metadata.name} could not look it up: ${errorMessage(error)}`);
       // Waiting does not help if an agent that started long ago is unreachable, for example behind a NetworkPolicy.
-      if (!(error instanceof OldAgentError) && isLongReady(pod, deps.clock.now())) mayBeStarting = false;
+      if (isLongReady(pod, deps.clock.now())) mayBeStarting = false;
     }
   }
 
@@ -104,7 +99,6 @@ async function fetchPage(
     const { code, body } = await getOver(connection, agentReplicaPagePath(uid, name), {}, signal);
     const text = (await readAll(body)).toString();
     if (code === 404) return undefined;
-    if (code === 403) throw new OldAgentError("its agent is from an earlier release");
     if (code !== 200) throw new Error(text.slice(0, 500));
     // The records select the log that a user receives, so an agent must not be able to invent them.
     if (replicaPageName(uid, text) !== name) throw new Error("the agent returned a different page");

@@ -4,7 +4,6 @@ import { labels } from "#api/labels.ts";
 import { firstPartHeader } from "#api/logs/parts.ts";
 import { isDeleting } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
-import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
 import { logBudgetOf } from "#api/runtimes/spec.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
@@ -141,10 +140,7 @@ export function keptLogs(deps: StoreAgentDeps): KeptLogs {
       const labelSelector = `${labels.runtime}=${wanted.runtime}`;
       const { items } = await client.of(pods).list({ namespace, labelSelector, signal });
       const originalPod = items.find(({ metadata }) => metadata.name === wanted.pod);
-      if (originalPod !== undefined && !storesLogs(originalPod)) {
-        const hasCopy = agentVersionOf(originalPod) >= agentVersions.logCopies;
-        return hasCopy ? (await ask([originalPod], wanted, signal)).log : undefined;
-      }
+      if (originalPod !== undefined && !storesLogs(originalPod)) return (await ask([originalPod], wanted, signal)).log;
 
       const others = agentsAmong(items.filter(storesLogs)).filter((pod) => pod !== originalPod);
       // The Pod that printed the log has it before the store does, even while it drains.

@@ -318,7 +318,7 @@ export class RunLogReader {
     }
   }
 
-  /** Explains why a running attempt has no records, if there is no copy. Pods of earlier releases can lack one. */
+  /** Explains why a running attempt has no records, if the agent's copy is not available. */
   async #rotationNotice(log: AgentLog, segment: Segment, logPosition: LogPosition): Promise<Delivery[]> {
     // Without a position in the cursor, every page would repeat the notice.
     if (!this.#view.isOpen(segment) || logPosition.at === undefined) return [];

@@ -1,5 +1,4 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
@@ -7,50 +6,8 @@ import { isNoAgent } from "#sdk/logs/await-agent.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { bashRuntime, claim, namespace } from "#test/integration/support/cluster.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 import { relayResults } from "./relay.ts";
-
-test("the files of a batch job are not read through an agent of 0.4.0, which cannot find them in the archive", async () => {
-  const plane = new ControlPlane();
-  onTestFinished(() => plane.stop());
-  const addPod = (version: string) =>
-    plane.create(
-      pods,
-      {
-        metadata: {
-          namespace,
-          name: `version-${version}`,
-          labels: { [labels.runtime]: "bash" },
-          annotations: { [annotations.agentVersion]: version },
-        },
-        spec: { containers: [{ name: "runtimed", image: "x", args: [`--artifact-claim=${claim.metadata.name}`] }] },
-      },
-      { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
-    );
-  const files: ArtifactRef = {
-    name: "files",
-    driver: "Filesystem",
-    type: "Directory",
-    location: { filesystem: { volumeClaimName: claim.metadata.name, path: "runs/batch-a/artifacts/1.combined.files" } },
-    sizeBytes: 1,
-    digest: `sha256:${"0".repeat(64)}`,
-    contentType: "application/gzip",
-    createdAt: "2026-01-01T00:00:00Z",
-  };
-  const ledger = { pending: "", failed: "", segments: "0", chunks: [], nextChunk: 2, artifacts: [files] };
-  const metadata = { namespace, name: "job" };
-  await plane.client.of(runtimes).create(bashRuntime());
-  const spec = { runtime: "bash", args: ["true"], completions: 1 };
-  await plane.create(batches, { metadata, spec }, { phase: "Running", ledger });
-  const link = ({ name }: { readonly name: string }) => Promise.reject(new Error(`asked ${name}`));
-  const read = (query: object) =>
-    relayResults({ client: plane.client, clock: new VirtualClock(), link }, metadata, query);
-
-  await addPod("8");
-  await expect(read({})).rejects.toThrow("asked version-8");
-  await expect(read({ files: "0.0" })).rejects.toSatisfy(isNoAgent);
-  await addPod("9");
-  await expect(read({ files: "0.0" })).rejects.toThrow("asked version-9");
-});
 
 test("without Pods, results are read through another Runtime with the same store, or else a temporary Pod", async () => {
   const plane = new ControlPlane();
@@ -59,7 +16,7 @@ test("without Pods, results are read through another Runtime with the same store
     plane.create(
       pods,
       {
-        metadata: { namespace, name: runtime, labels: { [labels.runtime]: runtime } },
+        metadata: { namespace, name: runtime, labels: { [labels.runtime]: runtime }, annotations: currentAgent },
         spec: { containers: [{ name: "runtimed", image: "x", args: [`--artifact-claim=${claimName}`] }] },
       },
       { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },

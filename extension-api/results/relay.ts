@@ -3,14 +3,13 @@ import { batchFilesStamp } from "#api/artifacts/stamp.ts";
 import { describeStore } from "#api/artifacts/store-location.ts";
 import { noAgentReason } from "#api/artifacts/upload-api.ts";
 import { completionsOf, isBatchDone, listedSpec } from "#api/batches/children.ts";
-import { hasFinishedItems, noStore, readLedger } from "#api/batches/ledger.ts";
+import { noStore, readLedger } from "#api/batches/ledger.ts";
 import { agentResultsPath, type JobFiles, type ResultsRequest } from "#api/batches/results-api.ts";
 import { type ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { batches, runtimes } from "#api/resources.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { causes } from "#api/status/causes.ts";
 import { failure, StatusError } from "#kube/transport.ts";
@@ -22,17 +21,8 @@ const maxWaitMs = 1000;
 
 const awaitsResults = (batch: Batch): boolean => !batch.status?.ledger?.segments && !isBatchDone(batch);
 
-/**
- * Earlier releases did not record the store, but finished items without a segment also prove that results were
- * discarded.
- */
-function discardsResults(batch: Batch): boolean {
-  const ledger = batch.status?.ledger;
-  const completions = completionsOf(listedSpec(batch));
-  return (
-    ledger?.store === noStore || (!ledger?.segments && hasFinishedItems(readLedger(ledger, completions), completions))
-  );
-}
+const discardsResults = (batch: Batch): boolean =>
+  readLedger(batch.status?.ledger, completionsOf(listedSpec(batch))).store === noStore;
 
 /**
  * Passes an authorized request of the Results API to an agent of the Batch's Runtime.
@@ -63,14 +53,10 @@ export async function relayResults(
   const store = batch.status?.ledger?.segments ? batch.status.ledger.store : undefined;
   const isEarly = query.wait === "true" && awaitsResults(batch);
   const body = Promise.resolve(isEarly ? withFirstResults(deps, batch) : batch).then((last) => requestOf(last, query));
-  // The sweep removes the first copy of files that were combined, and older agents cannot read the other copy.
-  const filesVersion = batch.status?.ledger?.artifacts ? agentVersions.itemFiles : agentVersions.batchFiles;
-  const agentVersion = query.files === undefined ? undefined : filesVersion;
   const readFrom = (store: string | undefined, through = runtime) =>
     callStoreAgent<ResultsPage>(deps, through, {
       path: agentResultsPath,
       store,
-      agentVersion,
       body,
       purpose: "read the results",
     });

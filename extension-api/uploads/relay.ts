@@ -1,7 +1,6 @@
 import { describeStore } from "#api/artifacts/store-location.ts";
 import { agentUploadPath, UploadRequest, type UploadResponse } from "#api/artifacts/upload-api.ts";
 import { runtimes } from "#api/resources.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { maxInlineArchiveBytes } from "#api/sources/folder.ts";
 import { failure, StatusError } from "#kube/transport.ts";
@@ -31,8 +30,6 @@ export async function relayUpload(
   }
 
   const store = describeStore(spec.artifactStore);
-  // An older agent would store a source as an ordinary upload, which its sweep deletes.
-  const agentVersion = (body as UploadRequest).purpose && agentVersions.sourceUploads;
-  const request = { path: agentUploadPath, store, agentVersion, body, purpose: "accept the upload" };
+  const request = { path: agentUploadPath, store, body, purpose: "accept the upload" };
   return callStoreAgent(deps, { namespace, name }, request);
 }

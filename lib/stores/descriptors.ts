@@ -1,5 +1,5 @@
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
-import { type AgentPod, agentFlag } from "#api/runtimes/agent-version.ts";
+import { type AgentPod, agentFlag } from "#api/runtimes/agent-pod.ts";
 import type { StoreAccess, StoreDescriptor } from "./descriptor.ts";
 import { filesystemDescriptor } from "./filesystem/descriptor.ts";
 import { s3Descriptor } from "./s3/descriptor.ts";

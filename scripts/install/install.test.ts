@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
+import { oldestAgent } from "#api/runtimes/agent-version.ts";
 
 test.each([
   ["install.sh", "specify your registry"],
@@ -49,6 +50,11 @@ test.each([
   spawnSync("scripts/install.sh", ["localhost", "--context", "test", "--tag", "test"], { env });
 
   expect(read(join(directory, "upgrade")).includes("--server-side=false")).toBe(needsOption);
+});
+
+test("install.sh requires the same agent as the scheduler", () => {
+  const { version, release } = oldestAgent;
+  expect(read("scripts/install.sh")).toContain(`oldest_agent=${version} oldest_release=${release}\n`);
 });
 
 test("helm test runs the workflow of the README", () => {

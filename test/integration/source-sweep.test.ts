@@ -69,12 +69,6 @@ test("a source is kept until its Workflow is deleted", async () => {
   expect(await sweep()).toBe(1);
 });
 
-test("the sweep of 0.3.0 does not recognize the entry of a source", async () => {
-  const { artifact } = await createFixture();
-  const entryOfOldAgents = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/;
-  expect(runUidOf(artifact)).not.toMatch(entryOfOldAgents);
-});
-
 test.each([1, 2, 3, 4, 5, 6, 7, 8])(
   "a source that passes to a run before request %i of a sweep is kept",
   async (at) => {

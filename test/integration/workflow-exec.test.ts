@@ -2,11 +2,9 @@
 import { PassThrough } from "node:stream";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { annotations } from "#api/labels.ts";
 import { actions, persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { fakeFiles } from "#cli/testing/fake-environment.ts";
-import { persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
+import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { connect } from "#sdk/index.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
@@ -148,7 +146,7 @@ test("a command that fails in the repository of a GitHub job names the option fo
   expect(await exec("top", "ls src/src/made", "--directory", "../..")).toMatchObject({ code: 0, err: "" });
 });
 
-test("a shell needs a terminal and a current Pod, and is closed when it is idle or times out", async () => {
+test("a shell needs a terminal, and is closed when it is idle or times out", async () => {
   await finishedJob("idle", { steps: [{ run: "false" }] });
   expect(await krt("workflow", "exec", "idle")).toMatchObject({ code: 2, err: expect.stringContaining("a terminal") });
 
@@ -156,14 +154,6 @@ test("a shell needs a terminal and a current Pod, and is closed when it is idle 
   expect({ code, err }).toEqual({ code: 3, err: expect.stringContaining("no input or output for 1s") });
   expect((await krt("session", "list")).out).not.toContain("exec-");
   expect(await pipedShell("idle", "--timeout", "2s").ended).toMatchObject({ code: 124 });
-
-  const [{ metadata } = named("")] = await cluster.pods("bash");
-  const setVersion = (version: string) =>
-    cluster.client.of(pods).patch(metadata, { metadata: { annotations: { [annotations.agentVersion]: version } } });
-  await setVersion("8");
-  const rejected = await runPiped("idle", "true");
-  await setVersion(`${agentVersions.current}`);
-  expect(rejected).toMatchObject({ code: 5, err: expect.stringContaining("runs an older release") });
 });
 
 test("a Retry from the failed step is rejected until the shell has exited, and then finds its changes", async () => {

@@ -86,19 +86,20 @@ test.each<[string, Partial<RunSpec>]>([
   expect(mixed.cluster.object(runs, metadata.name)?.status?.message).toContain("1 without the artifact store");
 });
 
-test("the Pods of an earlier release get only the Runs that they support", async () => {
+test("a Pod that is too old gets no work, and the work waits for its replacement", async () => {
   using mixed = await pool({ artifactStore: storeIn("a") });
   const { user } = mixed.cluster;
   const old = mixed.pods()[0]?.metadata ?? expect.unreachable();
-  await user.of(pods).patch(old, { metadata: { annotations: { [annotations.agentVersion]: "2" } } });
+  await user.of(pods).patch(old, { metadata: { annotations: { [annotations.agentVersion]: "9" } } });
   await mixed.elapse(100);
   await mixed.map();
   const run = await mixed.submit(10);
   await mixed.elapse(10_000);
-  expect(mixed.status()).toMatchObject({ succeeded: 0, message: expect.stringContaining("release that is too old") });
-  expect(mixed.cluster.runOf(run.metadata.uid)?.status?.phase).toBe("Succeeded");
+  expect(mixed.status()).toMatchObject({ succeeded: 0, message: expect.stringContaining("release before 0.6.0") });
+  expect(mixed.cluster.runOf(run.metadata.uid)?.status?.phase).toBe("Pending");
   await user.of(pods).delete(old);
   await mixed.elapse(50_000);
+  expect(mixed.cluster.runOf(run.metadata.uid)?.status?.phase).toBe("Succeeded");
   expect(await mixed.resultsIn("a")).toHaveLength(completions);
 });
 

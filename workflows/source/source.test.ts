@@ -3,7 +3,6 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { agentVersions, requiredAgentVersion } from "#api/runtimes/agent-version.ts";
 import { runPaths } from "#api/validation/run.ts";
 import { formatErrors } from "../compile/field-error.ts";
 import { compileWorkflow, workflowErrors } from "../compile/workflow.ts";
@@ -56,11 +55,6 @@ test("the sources of a run include each indirectly called Workflow once", () => 
 });
 
 const initial = { ref: artifact, path: ".", initial: true };
-
-test("a step with a source needs an agent that can unpack it", () => {
-  const spec = { runtime: "bash", mode: { task: { shared: {} } }, artifactInputs: [initial] };
-  expect(requiredAgentVersion({ spec })).toBe(agentVersions.initialFiles);
-});
 
 test.each([
   { artifactInputs: [initial, { ref: artifact, path: "data" }], fields: [] },

@@ -1,5 +1,3 @@
-{{/* After `helm upgrade --reuse-values`, newer values are missing. Templates therefore read them as (.Values.a).b. */}}
-
 {{/* The labels of an object. Takes root and name. */}}
 {{- define "runtimes.labels" -}}
 app.kubernetes.io/name: {{ .name }}
@@ -130,10 +128,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 {{- end }}
 
-{{- /*
-Adds the release's autoscaling to the values of a Runtime. The defaults are repeated here, because `helm upgrade --reuse-values`
-ignores the values that a chart has gained.
-*/}}
+{{- /* Adds the release's autoscaling to the values of a Runtime. */}}
 {{- define "runtimes.applyAutoscaling" }}
 {{- $shared := .root.Values.autoscaling | default dict }}
 {{- $own := .runtime.autoscaling | default dict }}
@@ -141,9 +136,8 @@ ignores the values that a chart has gained.
 {{- $hasReplicasKey := or (hasKey .runtime "replicas") (has .name (list "bash" "python" "python-data")) }}
 {{- $isScaledExternally := and $hasReplicasKey (kindIs "invalid" .runtime.replicas) (not $own) }}
 {{- if and $shared.enabled (not $isScaledExternally) }}
-{{- $maxReplicas := max ($shared.maxReplicas | default 64) (.runtime.replicas | default 0) ($own.minReplicas | default 0) }}
-{{- $maxResources := $shared.maxResources | default (dict "cpu" 8 "memory" "32Gi") }}
-{{- $_ := set .runtime "autoscaling" (merge $own (dict "maxReplicas" $maxReplicas "maxResources" (deepCopy $maxResources))) }}
+{{- $maxReplicas := max $shared.maxReplicas (.runtime.replicas | default 0) ($own.minReplicas | default 0) }}
+{{- $_ := set .runtime "autoscaling" (merge $own (dict "maxReplicas" $maxReplicas "maxResources" (deepCopy $shared.maxResources))) }}
 {{- $_ := set .runtime "isolatedPods" (merge (.runtime.isolatedPods | default dict) (dict "maxResources" (deepCopy .runtime.autoscaling.maxResources))) }}
 {{- end }}
 {{- end }}

@@ -1,8 +1,5 @@
 {{- if eq (include "runtimes.storeKind" .) "included" }}
 {{- $store := .Values.artifacts.included }}
-{{- if not $store.image }}
-{{- fail "artifacts.included.image is missing. Upgrade with --reset-then-reuse-values instead of --reuse-values." }}
-{{- end }}
 {{- $name := include "runtimes.storeName" . }}
 {{- $labels := include "runtimes.labels" (dict "root" . "name" "artifact-store") | fromYaml }}
 {{- $metadata := dict "name" $name "namespace" .Release.Namespace "labels" $labels | toYaml }}

@@ -52,7 +52,7 @@ system:serviceaccount:{{ .root.Release.Namespace }}:{{ include "kruntimes.compon
 --installation={{ .Release.Namespace }}/{{ include "kruntimes.fullname" . }}
 {{- end -}}
 
-{{/* Not empty when sessions.requireCreate is set. The value is absent after an upgrade with --reuse-values. */}}
+{{/* Not empty when sessions.requireCreate is set. */}}
 {{- define "kruntimes.sessionsRequireCreate" -}}
 {{- if dig "sessions" "requireCreate" false .Values.AsMap }}true{{ end }}
 {{- end -}}
@@ -96,10 +96,9 @@ one adds other labels. Pods have always had these labels, so an upgrade does not
 {{- end }}
 {{- end -}}
 
-{{/* The YAML of rbac.clientSubjects, or nothing if the list is empty. The value is absent after an upgrade with --reuse-values. */}}
+{{/* The YAML of rbac.clientSubjects, or nothing if the list is empty. */}}
 {{- define "kruntimes.clientSubjects" -}}
-{{- $everyone := list (dict "apiGroup" "rbac.authorization.k8s.io" "kind" "Group" "name" "system:authenticated") }}
-{{- with dig "rbac" "clientSubjects" $everyone .Values.AsMap }}{{ toYaml . }}{{ end }}
+{{- with .Values.rbac.clientSubjects }}{{ toYaml . }}{{ end }}
 {{- end -}}
 
 {{/* The network settings of a component, as JSON with enabled (the host network), port and metricsPort. Takes a list: root, values key. */}}

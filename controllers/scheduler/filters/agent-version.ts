@@ -1,9 +1,9 @@
+import { oldestAgent } from "#api/runtimes/agent-version.ts";
 import type { Filter, Verdict } from "../framework.ts";
 
-const tooOld: Verdict = { reason: "NoReadyPods", message: "from a kruntimes release that is too old for this Run" };
+const tooOld: Verdict = { reason: "NoReadyPods", message: `from a kruntimes release before ${oldestAgent.release}` };
 
-/** An older agent would ignore some fields of the Run, and could still report success. */
 export const agentVersion: Filter = {
   name: "agent-version",
-  filter: (run, pod) => ((pod.view?.agentVersion ?? 0) < run.agentVersion ? tooOld : undefined),
+  filter: (_, pod) => ((pod.view?.agentVersion ?? 0) < oldestAgent.version ? tooOld : undefined),
 };

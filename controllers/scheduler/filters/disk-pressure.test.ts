@@ -12,7 +12,8 @@ test.each<[string, Partial<RunSpec>, string[]]>([
   ["rejects any other Run", {}, ["low on disk space"]],
 ])("a Pod with a nearly full disk %s", (_, spec, messages) => {
   const pod = makePod("full");
-  const marked = { ...pod, metadata: { ...pod.metadata, annotations: { [annotations.diskPressure]: "true" } } };
+  const marks = { ...pod.metadata.annotations, [annotations.diskPressure]: "true" };
+  const marked = { ...pod, metadata: { ...pod.metadata, annotations: marks } };
   const cluster = new FakeClusterState(viewPod(trimPod(marked), () => makeReplicaSet(), "uid-bash"));
   const status = { phase: "Bound", runtime: "bash", boundPod: "full", boundPodUID: "uid-full" } as const;
   cluster.workspaces.set("own", makeWorkspace("own", status));

@@ -39,7 +39,7 @@ const team = (value: string) => ({ labels: { team: value } });
 /** Builds Pod `p` with the given mounts, for a Runtime that lists the given objects. */
 const mounting = (has: readonly string[], lists: readonly string[]) => {
   const cluster = new FakeClusterState({ ...makeView("p"), references: has });
-  cluster.bash = { uid: "uid-bash", agentVersion: 0, deleting: false, capacity: { runs: 2 }, references: lists };
+  cluster.bash = { uid: "uid-bash", deleting: false, capacity: { runs: 2 }, references: lists };
   return cluster;
 };
 

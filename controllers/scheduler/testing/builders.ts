@@ -4,7 +4,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, apiVersion, labels } from "#api/labels.ts";
 import { objectKey } from "#api/meta.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
+import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { Labels } from "../label-selector.ts";
 import type { Availability, PodView } from "../pod-view.ts";
@@ -109,7 +109,7 @@ export function makeView(
     availability,
     capacity,
     references: [],
-    agentVersion: agentVersions.current,
+    agentVersion: currentAgentVersion,
   };
 }
 
@@ -158,6 +158,7 @@ export function makePod(name: string, options: PodOptions = {}): Pod {
       uid: `uid-${name}`,
       labels: { [labels.runtime]: runtime, ...(options.isolated && { [labels.isolation]: "Pod" }) },
       annotations: {
+        [annotations.agentVersion]: `${currentAgentVersion}`,
         [annotations.capacity]: typeof capacity === "string" ? capacity : JSON.stringify(capacity),
         ...(options.draining ? { [annotations.draining]: "2026-01-01T00:00:00Z" } : {}),
       },

@@ -13,7 +13,6 @@ export class FakeClusterState implements ClusterState {
   readonly workspaces = new Map<string, PersistentWorkspace>();
   bash: RuntimeView | undefined = {
     uid: "uid-bash",
-    agentVersion: 0,
     deleting: false,
     capacity: { runs: 2 },
     references: [],

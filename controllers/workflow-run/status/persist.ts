@@ -1,10 +1,9 @@
 /** The third stage of a reconcile stores the status of a WorkflowRun, and reports its changes as Events. */
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { agentVersionOf, agentVersions } from "#api/runtimes/agent-version.ts";
 import { withKstatus } from "#api/status/kstatus.ts";
 import { protect } from "#controllers/archive/protection.ts";
-import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import type { ControllerDeps } from "#controllers/informers.ts";
 import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.ts";
 import { isTransient } from "#kube/transport.ts";
 import { moveEvents } from "../job/move-events.ts";
@@ -23,9 +22,8 @@ export async function persist(
   const run = await protect(deps, informers, observed.run, status);
 
   const reported = withKstatus("WorkflowRun", status, clock.now());
-  const options = { plan: planIn(observed.graph), hasEarlierAgents: () => hasEarlierAgents(informers, run) };
   const writeStart = clock.monotonic();
-  const written = await writeStatus(client, run, reported, options).catch((error: unknown) => {
+  const written = await writeStatus(client, run, reported, planIn(observed.graph)).catch((error: unknown) => {
     if (isTransient(error)) recallOutages(state, run).isCutOff = true;
     throw error;
   });
@@ -36,12 +34,6 @@ export async function persist(
 
   informers.workflowRuns.noteWrite(written, run.metadata.resourceVersion);
   recordEvents(deps, run, status);
-}
-
-/** Whether an agent in the run's namespace cannot read jobs that are stored outside the status. */
-function hasEarlierAgents({ pods }: Informers, { metadata }: WorkflowRun): boolean {
-  const candidates = pods.byIndex("namespace", metadata.namespace ?? "");
-  return candidates.some((pod) => agentVersionOf(pod) < agentVersions.jobDetails);
 }
 
 function recordEvents(deps: ControllerDeps, run: WorkflowRun, status: WorkflowRunStatus): void {

@@ -41,9 +41,8 @@ export function summarizeJobs(jobs: JobStatuses): JobStatuses {
 }
 
 /**
- * Adds as many artifacts as fit, because earlier agents serve and keep only the artifacts in `status.jobs` or of an
- * existing Run. One reference makes the sweep keep all artifacts of its step, so the first artifact of each step takes
- * precedence.
+ * Adds as many artifacts of a finished run as fit, so that the agent's artifact server and the webhook rarely need
+ * its pages. One reference identifies the Run of its step, so the first artifact of each step takes precedence.
  */
 export function withArtifacts(summary: JobStatuses, jobs: JobStatuses, freeBytes: number): JobStatuses {
   const allArtifacts = Object.entries(jobs).flatMap(([id, job]) =>

@@ -107,8 +107,8 @@ test("outputs and artifacts move to a few pages when they outgrow the status", a
     if (count > 120) expect(bytesOf(await t.stored())).toBeLessThan(40 * 1024);
   }
 
-  const status = { phase: "Running", jobs: Object.fromEntries(instances) } as const;
-  await writeStatus(t.plane.client, run, status, { hasEarlierAgents: () => true });
+  const status = { phase: "Succeeded", jobs: Object.fromEntries(instances) } as const;
+  await writeStatus(t.plane.client, run, status);
   const stored = await t.stored();
   expect((await t.loaded())?.jobs).toEqual(status.jobs);
   expect(stored?.jobDetails?.pages.length).toBeLessThan(24);

@@ -15,12 +15,6 @@ import { bytesOf, maxStoredBytes } from "./budget.ts";
 import { needsPages, planPages } from "./pages.ts";
 import { summarizeJobs, withArtifacts } from "./summary.ts";
 
-export interface WriteOptions {
-  readonly plan?: WorkflowPlan | undefined;
-  /** Whether the namespace has an agent that cannot read pages. */
-  readonly hasEarlierAgents?: () => boolean;
-}
-
 /**
  * Stores a complete status, and returns the complete run. New pages are created first, and take effect only with the
  * status that names them, so a crash or a conflict leaves nothing but an unused page.
@@ -29,7 +23,7 @@ export async function writeStatus(
   client: Client,
   run: WorkflowRun,
   status: WorkflowRunStatus,
-  { plan, hasEarlierAgents }: WriteOptions = {},
+  plan?: WorkflowPlan,
 ): Promise<WorkflowRun> {
   const write = (stored: WorkflowRunStatus) => client.of(workflowRuns).update(withStatus(run, stored), "status");
   const before = pagesOf(run);
@@ -41,9 +35,7 @@ export async function writeStatus(
   const pages = [...kept];
   for (const changes of added) pages.push(nextPage(pages, await createPage(client, run, changes), changes));
   const stored = { ...status, jobs: summarizeJobs(jobs), jobDetails: { pages: pages.map(({ name }) => name), recent } };
-  // A finished run is not written again, and a rollback can bring earlier agents back.
-  if (hasEnded(status.phase) || hasEarlierAgents?.())
-    stored.jobs = withArtifacts(stored.jobs, jobs, maxStoredBytes - bytesOf(stored));
+  if (hasEnded(status.phase)) stored.jobs = withArtifacts(stored.jobs, jobs, maxStoredBytes - bytesOf(stored));
   return withPages(await write(stored), pages);
 }
 

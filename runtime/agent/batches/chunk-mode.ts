@@ -46,6 +46,7 @@ type ChunkModeContext = AttemptContext & { readonly workers: Promise<WorkerPort>
 /** A chunk returns the items whose input files exceed this size, or a quarter of its disk limit, to the Batch. */
 const maxStagedBytes = 64 * 1024 * 1024;
 
+/** Rolling upgrade from 0.6.0: its controller requires `usesFiles`. */
 const noItems = { succeeded: "", failed: "", held: "", segments: 0, startupMs: 0, workMs: 0, usesFiles: true };
 
 export const chunkMode = (context: ChunkModeContext, attempt: Attempt): RunMode => {

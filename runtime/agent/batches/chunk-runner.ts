@@ -220,6 +220,7 @@ export class ChunkRunner {
       segments,
       startupMs: Math.round(readyAt - this.#startedAt),
       workMs,
+      // Rolling upgrade from 0.6.0: its controller repeats a chunk that lacks this confirmation.
       ...(spec.usesFiles && { usesFiles: true }),
     };
   }

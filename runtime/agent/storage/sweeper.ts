@@ -1,4 +1,4 @@
-import { annotations, labels } from "#api/labels.ts";
+import { labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { apiVersionOf, type Lease, leases } from "#kube/builtin.ts";
@@ -178,7 +178,6 @@ function leaseOf({ clock, namespace, pod, runtime, intervalMs }: SweeperDeps): N
     metadata: {
       name: sweepLease(runtime.name),
       namespace,
-      annotations: { [annotations.verifiedHolder]: pod },
       // Omit `blockOwnerDeletion`, which would require permissions on the Runtime.
       ownerReferences: [
         { apiVersion: apiVersionOf(runtimes), kind: runtimes.kind, name: runtime.name, uid: runtime.uid },

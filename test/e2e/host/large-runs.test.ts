@@ -1,21 +1,17 @@
-/** Clients and earlier agents work with a run whose jobs are stored outside its status. */
-import { execFile } from "node:child_process";
+/** Clients work with a run whose jobs are stored outside its status. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { gatewayAddress } from "#api/gateway/api.ts";
 import { runtimes, workflowRuns } from "#api/resources.ts";
 import { configMaps, controllerRevisions, persistentVolumeClaims } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import type { GatewayClient } from "#sdk/index.ts";
-import { runUidOf } from "#stores/location.ts";
 import { pythonDependencies, thisMachine } from "#test/clients/machine.ts";
 import { Relay } from "#test/clients/relay.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
-import { checkOutRelease } from "#test/support/releases.ts";
 
 const metadata = { name: "large", namespace };
 let cluster: TestCluster;
@@ -68,24 +64,6 @@ test.each(["TypeScript", "sync Python"] as const)("%s reads the complete run on 
     }
   }
 });
-
-test("the sweep of e3f56b6 keeps the artifacts without the Runs that produced them", async () => {
-  const { status } = await createSummaryClient(cluster.client.transport).of(workflowRuns).get(metadata);
-  expect(status?.jobDetails?.pages.length).toBeGreaterThan(0);
-  const complete = await cluster.client.of(workflowRuns).get(metadata);
-  const entries = Object.values(complete.status?.jobs ?? {}).flatMap(({ artifacts }) =>
-    Object.values(artifacts ?? {}).map(runUidOf),
-  );
-  const script = `
-    import { sweepArtifacts } from "./runtime/agent/artifacts/artifact-sweep.ts";
-    const [status, entries] = JSON.parse(process.argv[1]);
-    const client = { of: ({ kind }) => ({ list: () => ({ metadata: {}, items: kind === "WorkflowRun" ? [{ status }] : [] }) }) };
-    const store = { list: () => entries.map((runUid) => ({ runUid, modifiedAt: 0 })), delete: console.log };
-    await sweepArtifacts({ client, store, clock: Date, logger: console }, 0, new AbortController().signal);`;
-  const args = ["--input-type=module", "-e", script, JSON.stringify([status, [...entries, "unused"]])];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: await checkOutRelease("e3f56b6") });
-  expect([entries.length, stdout]).toEqual([24, "unused\n"]);
-}, 300_000);
 
 describe("after a page was deleted", () => {
   beforeAll(async () => {

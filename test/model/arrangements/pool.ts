@@ -1,10 +1,10 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 
 export const namespace = "default";
 
@@ -67,7 +67,7 @@ export class Pool {
         labels: labelled,
         annotations: {
           [annotations.capacity]: JSON.stringify({ runs: 4 }),
-          [annotations.agentVersion]: `${agentVersions.current}`,
+          ...currentAgent,
         },
         ownerReferences: [controllerReference<ReplicaSet>(replicaSets, set)],
       },

@@ -2,7 +2,6 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { retryOf } from "#api/runs/spec.ts";
-import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { type ObservedState, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
@@ -14,6 +13,7 @@ import {
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
 import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 import { hash8 } from "#util/hash.ts";
 import { timestamp } from "#util/time.ts";
 import { memoize } from "./canonical.ts";
@@ -21,7 +21,7 @@ import { metadataOf, now } from "./objects.ts";
 import { podStateOf } from "./saves.ts";
 
 const readyPod = (name: string): Pod => ({
-  metadata: { ...metadataOf(name), annotations: { [annotations.agentVersion]: `${agentVersions.current}` } },
+  metadata: { ...metadataOf(name), annotations: currentAgent },
   spec: { containers: [] },
   status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
 });

@@ -4,7 +4,6 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations, workspaceFinalizer } from "#api/labels.ts";
-import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { ContainerStatus, Pod } from "#kube/builtin.ts";
 import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
@@ -14,18 +13,17 @@ import { ago, forAllSituations, now, owners, podOf, situationOf, workspaceOf } f
 
 const waits = (reason: UnboundReason, text: string) => ({ reason, message: expect.stringContaining(text), now });
 
-/** What each kind of workspace needs of its Pod. Agents restore the first format since version 7. */
+/** What each kind of workspace needs of its Pod. */
 const needs = {
-  empty: { version: 0, kibibytes: 0, archive: undefined },
-  firstFormat: { version: 7, kibibytes: 0, archive: "old.1@sha256:0" },
-  secondFormat: { version: 8, kibibytes: 5, archive: "old.v2-5k@sha256:0" },
+  empty: { kibibytes: 0, archive: undefined },
+  firstFormat: { kibibytes: 0, archive: "old.1@sha256:0" },
+  secondFormat: { kibibytes: 5, archive: "old.v2-5k@sha256:0" },
 };
 
 const pools = fc.record({
   pods: fc.uniqueArray(
     fc.record({
       name: oneOf("a", "b", "c", "d"),
-      version: oneOf(1, 2, 6, 7, 7, 8, 8, 9),
       freeKibibytes: oneOf(undefined, 0, 4, 5),
       isNominated: fc.boolean(),
     }),
@@ -42,21 +40,15 @@ const pools = fc.record({
   activeRuns: oneOf(0, 1, 2),
 });
 
-function candidateOf({ name, version, freeKibibytes }: ValueOf<typeof pools>["pods"][number]): Pod {
+function candidateOf({ name, freeKibibytes }: ValueOf<typeof pools>["pods"][number]): Pod {
   const space = freeKibibytes === undefined ? {} : { [annotations.diskSpace]: `${freeKibibytes * 1024}/102400` };
-  if (version > 2)
-    return podOf({ name, uid: name, annotations: { [annotations.agentVersion]: `${version}`, ...space } });
-
-  // The Pods of the first releases have no annotation with their version.
-  const agent = { name: podContainers.agent, args: version === 2 ? ["--service-port=1"] : [] };
-  const spec = { initContainers: [{ name: "kruntimes-injector" }], containers: [agent] };
-  return { ...podOf({ name, uid: name, annotations: space }), spec };
+  return podOf({ name, uid: name, annotations: space });
 }
 
 test("persistent-workspace: the real observers show that a workspace binds to a Pod that can hold its files, or reports why it waits", () =>
   forAllSituations(pools, 1500, (pool) => {
     const { pods, isLate, owner, hasReason, finalizers, runtimeExists, areOutdated, ageMs, activeRuns } = pool;
-    const { version, kibibytes, archive } = needs[pool.files];
+    const { kibibytes, archive } = needs[pool.files];
     const workspace = workspaceOf({
       owner,
       meta: { creationTimestamp: ago(ageMs), finalizers },
@@ -72,7 +64,7 @@ test("persistent-workspace: the real observers show that a workspace binds to a 
 
     // The scheduler has already checked the space of a Pod that it nominates.
     const withSpace = pods.filter(({ freeKibibytes = kibibytes }) => freeKibibytes >= kibibytes);
-    const suitable = (isLate ? nominated.slice(0, 1) : withSpace).filter((pod) => pod.version >= version);
+    const suitable = isLate ? nominated.slice(0, 1) : withSpace;
     const binds = suitable.length > 0 && (!areOutdated || ageMs >= 120_000);
     const pod = expect.stringMatching(suitable.map(({ name }) => name).join("|"));
     const finalizer = finalizers.includes(workspaceFinalizer);

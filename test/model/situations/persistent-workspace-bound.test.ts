@@ -121,7 +121,6 @@ const supports = {
   replicaSetDeleted: undefined,
   runtimeDeleted: undefined,
   off: "spec.saveWorkspaces",
-  oldAgent: "earlier release",
   otherStore: "current artifact store",
 };
 
@@ -144,9 +143,7 @@ function savingOf({ support, pod: state, stores: [current, other] }: ValueOf<typ
   const runtime = support === "runtimeDeleted" ? undefined : { ...makeRuntime().spec, artifactStore: current.spec };
   const agent = { name: podContainers.agent, args: [(support === "otherStore" ? other : current).flag] };
   const template = { spec: { containers: [{ name: "runtime", image: "bash:4" }, agent] } };
-  const marks = { [annotations.agentVersion]: support === "oldAgent" ? "6" : "7" };
-  const versioned = pod && { ...pod, metadata: { ...pod.metadata, annotations: marks } };
-  return saveSupportOf(runtime, versioned, pod && support !== "replicaSetDeleted" ? template : undefined);
+  return saveSupportOf(runtime, pod, pod && support !== "replicaSetDeleted" ? template : undefined);
 }
 
 const saveNeeds = fc.record({

@@ -638,7 +638,7 @@ spec:
                                       format: int32
                                       minimum: 0
                                     usesFiles:
-                                      description: Whether the Batch has input files, keeps files, or uses artifacts for its items or results.
+                                      description: Set only by the controller of release 0.6.0, which requires the confirmation in `status.chunk.usesFiles`.
                                       type: boolean
                                     combine:
                                       description: If set, the chunk has no items, and stores these results as artifacts.

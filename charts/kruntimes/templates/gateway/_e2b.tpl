@@ -1,4 +1,4 @@
-{{/* The values of the E2B-compatible API as JSON, with defaults for a release that is upgraded with --reuse-values. Empty if it is off. */}}
+{{/* The values of the E2B-compatible API as JSON. Empty if it is off. */}}
 {{- define "kruntimes.e2b" -}}
 {{- $e2b := dig "gateway" "e2b" dict .Values.AsMap -}}
 {{- if $e2b.enabled -}}
@@ -11,8 +11,7 @@
 {{- if and $e2b.domain (eq $e2b.domain (include "kruntimes.ports.domain" .)) -}}
 {{- fail "gateway.e2b.domain is the same as gateway.ports.domain, but they lead to different Services: use another domain" -}}
 {{- end -}}
-{{- $defaults := dict "domain" "" "url" "" "isolation" "Pod" "publicPorts" false "tls" dict "templates" (dict "base" "python" "code-interpreter-v1" "python-data") -}}
-{{ mergeOverwrite $defaults $e2b | toJson }}
+{{ toJson $e2b }}
 {{- end -}}
 {{- end -}}
 

@@ -10,12 +10,9 @@
 {{- end -}}
 {{- range $namespace, $settings := (.Values.receiver).namespaces }}
 {{- if $settings.workflows }}
-{{- /* The defaults are absent after an upgrade with --reuse-values. */}}
-{{- $defaults := dict "replicas" 2 "logLevel" "info" "resources" $.Values.webhook.resources }}
-{{- $values := merge (deepCopy $.Values.AsMap) (dict "receiver" $defaults "AsMap" $.Values.AsMap) }}
 {{- /* A receiver runs next to its Secret, so the shared templates get a root with that namespace. */}}
 {{- $release := dict "Name" $.Release.Name "Service" $.Release.Service "Namespace" $namespace }}
-{{- $receiver := dict "root" (dict "Values" $values "Chart" $.Chart "Release" $release) "component" "receiver" }}
+{{- $receiver := dict "root" (dict "Values" $.Values "Chart" $.Chart "Release" $release) "component" "receiver" }}
 {{- $args := list "--port=8000" "--probe-port=8080" "--secrets-dir=/secrets" (printf "--workflows=%s" (join "," $settings.workflows)) }}
 {{- $args = concat $args (include "kruntimes.deliveryLimitFlags" $ | fromYamlArray) }}
 {{- if $settings.acceptToken }}
