@@ -12,13 +12,14 @@ import { consoleDocument, gatewayDocument } from "#test/support/served-documents
 import { sdkElements } from "./sdk-surface.ts";
 import { type Element, type Schema, schemaElements } from "./surface.ts";
 
-/** The kinds and the chart values of the checkout at `root`. */
-export function manifestElements(root: string): Element[] {
-  const read = (path: string) => parse(readFileSync(join(root, path), "utf8"));
-  const kinds = globSync("crds/*.yaml", { cwd: root })
+const read = (path: string) => parse(readFileSync(path, "utf8"));
+
+/** The kinds of the checkout at `root`. */
+export function kindElements(root: string): Element[] {
+  return globSync("crds/*.yaml", { cwd: root })
     .sort()
     .flatMap((path) => {
-      const { names, versions } = read(path).spec;
+      const { names, versions } = read(join(root, path)).spec;
       const [{ name, schema, selectableFields = [] }] = versions;
       const selectors = selectableFields.map(({ jsonPath }: { jsonPath: string }) => jsonPath);
       const identifiers = [name, names.plural, ...(names.shortNames ?? []), ...selectors];
@@ -27,20 +28,16 @@ export function manifestElements(root: string): Element[] {
         ...schemaElements(names.kind, schema.openAPIV3Schema),
       ];
     });
-  const values = ["kruntimes", "kruntimes-runtimes"].flatMap((chart) =>
-    schemaElements(`chart ${chart}`, read(`charts/${chart}/values.schema.json`)),
-  );
-  return [...kinds, ...values];
 }
 
-/** Like {@link manifestElements} for this checkout, with the fields of step statuses. */
-export function currentManifestElements(): Element[] {
-  return [
-    ...manifestElements("."),
-    // The CRD leaves the status of steps open, which would hide the removal of a field.
-    ...schemaElements("WorkflowRun status jobs * steps", JobStatus.properties.steps as Schema),
-  ];
-}
+/** The CRD leaves the status of steps open, which would hide the removal of a field. */
+export const currentKindElements = (): Element[] => [
+  ...kindElements("."),
+  ...schemaElements("WorkflowRun status jobs * steps", JobStatus.properties.steps as Schema),
+];
+
+const chartElements = (chart: string): Element[] =>
+  schemaElements(`chart ${chart}`, read(`charts/${chart}/values.schema.json`));
 
 function commandElements(path: string, command: Command): Element[] {
   const flags = command.options.map(({ long, short, required, mandatory, argChoices, defaultValue }): Element[] => [
@@ -116,7 +113,8 @@ function aggregatedElements(): Element[] {
 
 export async function readSurface(): Promise<Element[]> {
   const elements = [
-    ...currentManifestElements(),
+    ...currentKindElements(),
+    ...["kruntimes", "kruntimes-runtimes"].flatMap(chartElements),
     ...["typescript", "python"].flatMap((sdk) => sdkElements(readFileSync(`docs/reference/${sdk}-sdk.md`, "utf8"))),
     ...commandElements(
       "krt",

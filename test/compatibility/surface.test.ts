@@ -1,16 +1,19 @@
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { lastRelease } from "#test/support/releases.ts";
 import { readSurface } from "./read-surface.ts";
 import { sdkElements } from "./sdk-surface.ts";
-import { breakingChanges, type Element, harmless, type Schema, schemaElements } from "./surface.ts";
+import { breakingChanges, type Element, type Schema, schemaElements } from "./surface.ts";
 
-test.each(globSync("test/compatibility/*.jsonl"))("everything in %s still exists and accepts as much", async (file) => {
-  const lines = readFileSync(file, "utf8").trim().split("\n");
+test("everything in the last release still exists and accepts as much, apart from the accepted breaks", async () => {
+  const lines = readFileSync(`test/compatibility/${lastRelease}.jsonl`, "utf8").trim().split("\n");
   const changes = breakingChanges(
     lines.map((line): Element => JSON.parse(line)),
     await readSurface(),
   );
-  expect(changes.filter((change) => !harmless.includes(change))).toEqual([]);
+
+  const accepted = readFileSync("test/compatibility/accepted-breaks.txt", "utf8").match(/^[^#\n].*/gm) ?? [];
+  expect(changes.toSorted()).toEqual(accepted.toSorted());
 });
 
 test.each<[wide: Schema, narrow: Schema]>([

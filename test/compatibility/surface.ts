@@ -88,19 +88,3 @@ export function breakingChanges(earlier: readonly Element[], current: readonly E
   );
   return [...changed, ...added.map(([path]) => `${path} is new and required`)];
 }
-
-/** Changes that the comparison reports although no program can break, each with its reason. */
-export const harmless: readonly string[] = [
-  // Like a missing observedGeneration, -1 is neither equal to a generation nor greater.
-  ...["Batch", "Function", "PersistentWorkspace", "Run", "WorkflowAction", "WorkflowRun"].map(
-    (kind) => `${kind} status: default was {"phase":"Pending"}, and is {"phase":"Pending","observedGeneration":-1}`,
-  ),
-  // The CRD of 14d9c59 has no schema for steps, but only the controller writes them, and always as such a list.
-  ...[
-    "open was true, and is undefined",
-    'type was undefined, and is "array"',
-    "maxItems was undefined, and is 128",
-  ].map((change) => `WorkflowRun status jobs * steps: ${change}`),
-  // The CRD of f7e2687 does not list the fields of steps. Its snapshot shows that these two were already required.
-  ...["name", "phase"].map((field) => `WorkflowRun status jobs * steps * ${field} is new and required`),
-];

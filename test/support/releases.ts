@@ -1,14 +1,14 @@
-/**
- * The releases whose programs and data must keep working with every later release. See
- * docs/development/compatibility.md.
- */
+/** The releases whose stored data every later release must open. See docs/development/compatibility.md. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-const commits = ["051c863", "e3f56b6", "14d9c59", "f7e2687", "78b2708", "93beb67"] as const;
+/** Release 0.6.0, whose programs must keep working, and the only release from which a cluster can be upgraded. */
+export const lastRelease = "056a5c7";
+
+const commits = ["051c863", "154328e", "e3f56b6", "14d9c59", "f7e2687", "78b2708", "93beb67", lastRelease] as const;
 type Commit = (typeof commits)[number];
 
 /** The flags select the data that the tests store with each release. See the `upgrade-*.ts` files. */
@@ -24,6 +24,8 @@ export const releases = commits.map((commit) => {
     hasInstallations: isSince("93beb67"),
     hasReuse: isSince("93beb67"),
     hasPastReplicas: isSince("93beb67"),
+    hasKeptItems: isSince("056a5c7"),
+    hasSavedFailedJobs: isSince("056a5c7"),
   };
 });
 

@@ -35,3 +35,38 @@ export async function expectReusedRun(cluster: Cluster): Promise<void> {
   await cluster.retryWorkflowRun("reuse-second");
   expect(await cluster.waitForWorkflowRun("reuse-second")).toMatchObject({ phase: "Succeeded", jobs: kept });
 }
+
+/** Each item records the version of its job, and only the items in `good` succeed. */
+const itemsWith = (version: number, good: string): WorkflowRunSpec => ({
+  jobs: {
+    items: {
+      "runs-on": "bash",
+      batch: { items: '["a", "b", "c"]', artifacts: true, run: `[[ ${good} = *$1* ]] && echo ${version} > "$1.txt"` },
+    },
+    check: {
+      "runs-on": "bash",
+      needs: ["items"],
+      steps: [
+        {
+          artifacts: [{ from: "jobs.items.artifacts.files", path: "files" }],
+          run: 'test "$(cat files/a.txt)$(cat files/b.txt)$(cat files/c.txt)" = 123',
+        },
+      ],
+    },
+  },
+});
+
+/** Leaves a failed batch job that has kept one item of an earlier run, and has finished another item. */
+export async function storeKeptItems(cluster: Cluster): Promise<void> {
+  await cluster.submitWorkflow(itemsWith(1, "a"), { name: "items-first" });
+  await cluster.waitForWorkflowRun("items-first");
+
+  await cluster.submitWorkflow(itemsWith(2, "ab"), { name: "items-second", reuse: "items-first", keep: ["items"] });
+  expect(await cluster.waitForWorkflowRun("items-second")).toMatchObject({ phase: "Failed" });
+}
+
+export async function expectKeptItems(cluster: Cluster): Promise<void> {
+  await cluster.submitWorkflow(itemsWith(3, "abc"), { name: "items-third", reuse: "items-second", keep: ["items"] });
+  const result = await cluster.waitForWorkflowRun("items-third");
+  expect(result, JSON.stringify(result)).toMatchObject({ phase: "Succeeded" });
+}

@@ -1,7 +1,8 @@
 /** A workspace that an earlier release has saved, and that the current release restores. */
 import { expect } from "vitest";
-import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
+import type { Cluster } from "#sdk/index.ts";
 import { bashRun, namespace } from "#test/integration/support/cluster.ts";
 import { until } from "#test/integration/support/until.ts";
 
@@ -29,4 +30,22 @@ export async function expectSavedWorkspace(client: Client): Promise<void> {
   const restoreFrom = { name: saved.name, archive: (await api.get(saved)).status?.save?.archive ?? "" };
   await api.create({ metadata: { name: "restored", namespace }, spec: { runtime, restoreFrom } });
   await runInWorkspace(client, "restored", 'test link -ef file && test "$(cat link)$(cat ~/in-home)" = 12');
+}
+
+/** Leaves a failed job whose files were saved because a rollout replaced its Pod. The Runtime must save workspaces. */
+export async function storeFailedJob(client: Client): Promise<void> {
+  const metadata = { name: "failed-job", namespace };
+  const steps = [{ run: "echo ${{ run.attempt }} >file" }, { run: 'test "$(cat file)${{ run.attempt }}" = 12' }];
+  await client.of(workflowRuns).create({ metadata, spec: { jobs: { job: { "runs-on": runtime, steps } } } });
+  await until(client, workflowRuns, metadata, ({ status }) => status?.phase === "Failed", timeout);
+
+  const template = { metadata: { annotations: { "example.com/restart": "1" } } };
+  await client.of(runtimes).patch({ name: runtime, namespace }, { spec: { template, rollout: { waitTimeout: "1s" } } });
+  await until(client, workflowRuns, metadata, ({ status }) => !!status?.jobs?.job?.savedFiles, timeout);
+}
+
+export async function expectFailedJob(cluster: Cluster): Promise<void> {
+  await cluster.retryWorkflowRun("failed-job", { fromFailedStep: true });
+  const result = await cluster.waitForWorkflowRun("failed-job");
+  expect(result, JSON.stringify(result)).toMatchObject({ phase: "Succeeded" });
 }

@@ -1,15 +1,16 @@
-/** Checks compatibility with what earlier releases accepted and stored, using each release itself as the reference. */
+/** Opens the data of every release, using each release itself to store that data. */
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { connect } from "#sdk/index.ts";
+import type { Client } from "#kube/resource.ts";
+import { type Cluster, connect } from "#sdk/index.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
-import { currentManifestElements, manifestElements } from "#test/compatibility/read-surface.ts";
-import { breakingChanges, harmless } from "#test/compatibility/surface.ts";
+import { currentKindElements, kindElements } from "#test/compatibility/read-surface.ts";
+import { breakingChanges } from "#test/compatibility/surface.ts";
 import { bashRun, bashRuntime, claim, namespace } from "#test/integration/support/cluster.ts";
 import { ServerProcess } from "#test/integration/support/server-process.ts";
 import { until } from "#test/integration/support/until.ts";
@@ -18,24 +19,67 @@ import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
 import { expectEnvironments, storeEnvironments } from "#test/support/upgrade-environments.ts";
 import { expectInstallation, storeInstallation } from "#test/support/upgrade-installations.ts";
 import { expectPastReplicas, storePastReplicas } from "#test/support/upgrade-past-replicas.ts";
-import { expectReusedRun, storeReusedRun } from "#test/support/upgrade-reuse.ts";
-import { expectSavedWorkspace, storeSavedWorkspace } from "#test/support/upgrade-saved-workspace.ts";
+import { expectKeptItems, expectReusedRun, storeKeptItems, storeReusedRun } from "#test/support/upgrade-reuse.ts";
+import {
+  expectFailedJob,
+  expectSavedWorkspace,
+  storeFailedJob,
+  storeSavedWorkspace,
+} from "#test/support/upgrade-saved-workspace.ts";
 import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
 import { expectSource, storeSource } from "#test/support/upgrade-source.ts";
+import { expectSpecRequests, storeSpecRequests } from "#test/support/upgrade-spec-requests.ts";
 import { expectRuns, storeRuns } from "#test/support/upgrade-stored-runs.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 
+/** Changes that the comparison reports although no stored object is affected. */
+const harmless: readonly string[] = [
+  // Like a missing observedGeneration, -1 is neither equal to a generation nor greater.
+  ...["Batch", "Function", "PersistentWorkspace", "Run", "WorkflowAction", "WorkflowRun"].map(
+    (kind) => `${kind} status: default was {"phase":"Pending"}, and is {"phase":"Pending","observedGeneration":-1}`,
+  ),
+  // The CRD of 14d9c59 has no schema for steps, but only the controller writes them, and always as such a list.
+  ...[
+    "open was true, and is undefined",
+    'type was undefined, and is "array"',
+    "maxItems was undefined, and is 128",
+  ].map((change) => `WorkflowRun status jobs * steps: ${change}`),
+  // The CRD of f7e2687 does not list the fields of steps, but its controller always wrote these two.
+  ...["name", "phase"].map((field) => `WorkflowRun status jobs * steps * ${field} is new and required`),
+];
+
+type Release = (typeof releases)[number];
+
+const storeProjects = (release: Release, client: Client, cluster: Cluster) =>
+  Promise.all([
+    release.hasSources && storeSource(cluster),
+    release.hasSources && storeEnvironments(cluster),
+    release.hasInstallations && storeInstallation(client, cluster),
+    release.hasReuse && storeReusedRun(cluster),
+    release.hasKeptItems && storeKeptItems(cluster),
+    release.hasPastReplicas && storePastReplicas(client, cluster),
+  ]);
+
+const expectProjects = (release: Release, client: Client, cluster: Cluster) =>
+  Promise.all([
+    release.hasSources && expectSource(cluster),
+    release.hasSources && expectEnvironments(cluster),
+    release.hasInstallations && expectInstallation(client, cluster),
+    release.hasReuse && expectReusedRun(cluster),
+    release.hasKeptItems && expectKeptItems(cluster),
+    release.hasPastReplicas && expectPastReplicas(cluster),
+  ]);
+
 // The releases run concurrently, because each schedule waits for the next minute.
 describe.concurrent.each(releases)("compatibility with $commit", (release) => {
-  const { commit, hasAddOns, hasSchedule, hasStoredRuns, hasDurableJobs, hasSources } = release;
-  const { hasInstallations, hasReuse, hasPastReplicas } = release;
+  const { commit, hasAddOns, hasSchedule, hasStoredRuns, hasDurableJobs, hasSavedFailedJobs } = release;
   let checkout: string;
   beforeAll(async () => {
     checkout = await checkOutRelease(commit);
   }, 600_000);
 
-  test("every field and every chart value still exists and accepts the same values", () => {
-    const changes = breakingChanges(manifestElements(checkout), currentManifestElements());
+  test("every field that a stored object can have still exists and accepts the same values", () => {
+    const changes = breakingChanges(kindElements(checkout), currentKindElements());
     expect(changes.filter((change) => !harmless.includes(change))).toEqual([]);
   });
 
@@ -66,20 +110,16 @@ describe.concurrent.each(releases)("compatibility with $commit", (release) => {
     const metadata = { name: "gated", namespace };
     await server.client.of(workflowRuns).create({ metadata, spec: acrossUpgrade });
     await until(server.client, workflowRuns, metadata, (run) => run.status?.jobs?.gated?.phase === "Suspended", 60_000);
+    await storeSpecRequests(server.client, namespace);
     if (hasAddOns) {
       await using cluster = await connect({ kubeconfig: server.kubeconfig });
       await storeAddOns(cluster);
-      await Promise.all([
-        hasSources && storeSource(cluster),
-        hasSources && storeEnvironments(cluster),
-        hasInstallations && storeInstallation(server.client, cluster),
-        hasReuse && storeReusedRun(cluster),
-        hasPastReplicas && storePastReplicas(server.client, cluster),
-      ]);
+      await storeProjects(release, server.client, cluster);
     }
 
     const storedRuns = hasStoredRuns ? await storeRuns(server.client) : undefined;
     if (hasDurableJobs) await storeSavedWorkspace(server.client);
+    if (hasSavedFailedJobs) await storeFailedJob(server.client);
 
     await server.end("stop");
 
@@ -104,17 +144,14 @@ describe.concurrent.each(releases)("compatibility with $commit", (release) => {
     );
     expect(status?.phase, JSON.stringify(status)).toBe("Succeeded");
     await using cluster = await connect({ kubeconfig: server.kubeconfig });
+    await expectSpecRequests(server.client, namespace);
     if (hasAddOns) await expectAddOns(cluster);
     if (storedRuns) await expectRuns(server.client, cluster, storedRuns);
     if (hasDurableJobs) await expectSavedWorkspace(server.client);
 
-    await Promise.all([
-      hasSources && expectSource(cluster),
-      hasSources && expectEnvironments(cluster),
-      hasInstallations && expectInstallation(server.client, cluster),
-      hasReuse && expectReusedRun(cluster),
-      hasPastReplicas && expectPastReplicas(cluster),
-    ]);
+    if (hasSavedFailedJobs) await expectFailedJob(cluster);
+
+    await expectProjects(release, server.client, cluster);
     if (hasSchedule) await expectSchedule(server.client, namespace);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * An operator's month in about an hour, on three nodes: an upgrade from 0.5.0, drains, restarts, an outage of the
+ * An operator's month in about an hour, on three nodes: an upgrade from 0.6.0, drains, restarts, an outage of the
  * package index, a failed nightly run and a power failure, while schedules and webhooks keep starting runs. The
  * installation has the defaults of a new one, except for shorter retentions and a shorter interval of the sweep.
  *
@@ -71,7 +71,7 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
   const kubectl = (command: string) => shell.run(`kubectl -n ${namespace} ${command}`);
   const install = await pushReleases(shell, namespace);
 
-  log("Installing 0.5.0 with an archive and a retention");
+  log("Installing 0.6.0 with an archive and a retention");
   await shell.run(`
     kubectl wait --for=delete namespace/kruntimes --timeout=5m
     kubectl create namespace kruntimes
@@ -86,7 +86,7 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
     await installProject(fixture, wheels, "project-first");
   });
 
-  // The current release must therefore restore the installation that 0.5.0 has stored.
+  // The current release must therefore restore the installation that 0.6.0 has stored.
   log("Stopping the package index for the rest of the month");
   await wheels[Symbol.asyncDispose]();
 
@@ -105,8 +105,8 @@ test.runIf(ownCluster)("workflows can be left alone for a month of maintenance",
   log("Upgrading");
   await install("current");
   await waitForScheduledRuns(ledger, 1);
-  await softPhase("Finishing the jobs that 0.5.0 started", finishOldJobs);
-  if (finishSavedJob) await softPhase("Restoring the workspace that 0.5.0 saved", finishSavedJob);
+  await softPhase("Finishing the jobs that 0.6.0 started", finishOldJobs);
+  if (finishSavedJob) await softPhase("Restoring the workspace that 0.6.0 saved", finishSavedJob);
 
   log("Starting the matrix and the long jobs");
   await startMatrix(fixture);

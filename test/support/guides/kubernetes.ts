@@ -195,11 +195,6 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
   {
     page: "docs/operations/autoscaling.md",
     contains: "autoscaling.enabled=true",
-    reason: "test/extended/cluster/upgrade-rollback.test.ts runs this block",
-  },
-  {
-    page: "docs/operations/upgrades.md",
-    contains: "kubectl get workflows",
-    reason: "test/extended/cluster/upgrade-rollback.test.ts runs this block",
+    reason: "test/extended/cluster/upgrade-steps.test.ts runs this block",
   },
 ];

@@ -1,6 +1,6 @@
-/** Installs 0.5.0 and the current release with their own scripts. */
+/** Installs the last release and the current code with their own scripts. */
 import { join } from "node:path";
-import { checkOutRelease } from "../releases.ts";
+import { checkOutRelease, lastRelease } from "../releases.ts";
 import type { PageShell } from "../task-page.ts";
 
 interface Values {
@@ -12,7 +12,7 @@ interface Values {
 type Installer = (release: "old" | "current", values?: Values) => Promise<void>;
 
 export async function pushReleases(shell: PageShell, namespace: string): Promise<Installer> {
-  const checkouts = { old: await checkOutRelease("93beb67"), current: join(import.meta.dirname, "../../..") };
+  const checkouts = { old: await checkOutRelease(lastRelease), current: join(import.meta.dirname, "../../..") };
   for (const [tag, root] of Object.entries(checkouts)) {
     const images = "--image store --image bash --image platform";
     await shell.run(`'${root}/scripts/push-images.sh' "$REGISTRY" $BUILD_FLAGS --tag ${tag} ${images}`);

@@ -1,0 +1,52 @@
+/** Follows the upgrade steps of the manual, for both charts of the last release. */
+import { join } from "node:path";
+import { afterAll, expect, inject, test } from "vitest";
+import { annotations } from "#api/labels.ts";
+import { pods } from "#kube/builtin.ts";
+import { installPlatform, platformNamespace, podsOf, release, small } from "#test/cluster/platform.ts";
+import { adminClient, helm, testNamespace } from "#test/cluster/support.ts";
+import { runBlockTest } from "#test/support/guides/blocks.ts";
+import { PageShell } from "#test/support/task-page.ts";
+import { installLastRelease } from "#test/support/upgrade-release.ts";
+
+const polling = { timeout: 180_000, interval: 1000 };
+
+afterAll(() => installPlatform());
+
+async function installRuntimes(checkout: string, namespace: string): Promise<void> {
+  const image = { repository: `${inject("imagePrefix")}/kruntimes-bash`, tag: "test", pullPolicy: "IfNotPresent" };
+  const values = { runtimes: { bash: { image, replicas: 1, resources: small }, python: { enabled: false } } };
+  const chart = join(checkout, "charts/kruntimes-runtimes");
+  await helm(["install", "runtimes", chart, "-n", namespace, "--values", "-"], { input: JSON.stringify(values) });
+}
+
+test("the upgrade steps work, and the installer and krt doctor report a Pod that is too old", async () => {
+  const client = adminClient();
+  const checkout = await installLastRelease();
+  await using own = await testNamespace("steps");
+  const namespace = own.name;
+  await installRuntimes(checkout, namespace);
+  const programs = { kubectl: join(inject("programs"), "kubectl"), helm: join(inject("programs"), "helm") };
+  await using shell = await PageShell.open(programs, { KUBECONFIG: inject("kubeconfig") });
+  const upgrade = (chart: string, flags: string) =>
+    shell.run(
+      `helm upgrade ${release} ${chart} -n ${platformNamespace} --reset-then-reuse-values --wait ${flags} 2>&1`,
+    );
+  await upgrade(`'${checkout}/charts/kruntimes'`, "--set controller.deprecatedSpecFields=ignore");
+
+  await expect.poll(() => podsOf(client, namespace, "bash"), polling).toHaveLength(1);
+  const [{ metadata } = expect.unreachable()] = await podsOf(client, namespace, "bash");
+  await client.of(pods).patch(metadata, { metadata: { annotations: { [annotations.agentVersion]: "9" } } });
+  const rejection = await shell.run(`scripts/install.sh localhost -n ${namespace} 2>&1 || echo "exit code $?"`);
+  expect(rejection).toMatch(new RegExp(`cannot skip a release:\n  ${namespace}/${metadata.name}\n.*\nexit code 1`));
+  expect(await shell.run("krt doctor || true")).toContain(`Pod ${namespace}/${metadata.name} is from a release before`);
+
+  await upgrade("charts/kruntimes", "--set-string image.tag=test --set controller.deprecatedSpecFields=null");
+  await runBlockTest(shell, {
+    page: "docs/operations/autoscaling.md",
+    contains: "autoscaling.enabled=true",
+    replace: { "my-team": namespace },
+    output: "STATUS: deployed",
+  });
+  expect(await shell.run(`krt -n ${namespace} run --runtime bash -- echo upgraded`)).toMatch(/^upgraded$/m);
+});
