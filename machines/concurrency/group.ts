@@ -29,8 +29,6 @@ export interface GroupFacts extends PreviousWork {
   readonly newer: readonly GroupMember[];
   /** This member, unless it has left the group in the meantime. */
   readonly own?: GroupMember | undefined;
-  /** The name of a member that joined before an upgrade, under the group's earlier name. */
-  readonly legacyMember?: string | undefined;
   /**
    * The members that wait for each other, and the group that each waits for. Set only for the newest, which is listed
    * first.
@@ -92,7 +90,7 @@ const admittedIn = ({ older, own, newer }: GroupFacts) => admittedOf([...older, 
 /** Names a member that this member has to wait for. */
 export function memberAhead(group: GroupFacts): string | undefined {
   const admitted = admittedIn(group);
-  return group.own && admitted.includes(group.own) ? group.legacyMember : admitted[0]?.name;
+  return group.own && admitted.includes(group.own) ? undefined : admitted[0]?.name;
 }
 
 /** A trial can displace only another trial. */

@@ -10,6 +10,3 @@ export function groupName(written: string, repository: string | undefined): stri
   const name = repository === undefined ? written : `${written} in ${repository}`;
   return name.length <= maxGroup ? name : `${name.slice(0, maxGroup - 9).toWellFormed()}-${hash8(name)}`;
 }
-
-/** Returns the name that earlier releases stored for a repository's group, or undefined for any other group. */
-export const legacyGroupName = (group: string): string | undefined => /^(.+) in .*\//s.exec(group)?.[1];

@@ -190,35 +190,6 @@ test("a change of a holder wakes every member of its group, except in a queue wi
     expect(woken).toEqual(new Set(change === "makes progress" ? [] : expected));
   }));
 
-const upgrades = fc.record({
-  holderGroup: oneOf("deploy", "deploy", "other"),
-  isGithubRun: oneOf(true, true, false),
-  group: oneOf("deploy in example.com/repo", "deploy in example.com/repo", "deploy in production"),
-  phase: oneOf("Pending", "Pending", "InProgress"),
-  isInsideHolder: rarely,
-});
-
-test("a member of a repository's group waits for a GitHub run that joined under the earlier name, and wakes when it ends", () =>
-  forAll(upgrades, 150, ({ holderGroup, isGithubRun, group, phase, isInsideHolder }) => {
-    const caches = new Caches();
-    const status = isGithubRun ? { trigger: {} } : {};
-    const call = { phase: "Running", workflowRunName: "own" } as const;
-    const holding = { group: holderGroup, phase: "InProgress", joinTime: at(0) } as const;
-    caches.put("workflowRuns", runOf("holder", [holding], { ...status, jobs: { call } }));
-    const own = caches.put("workflowRuns", {
-      ...runOf("own", [{ group, phase, joinTime: at(1) }]),
-      metadata: named("own", isInsideHolder ? { ...ownedBy("holder"), labels: { [labels.job]: "call" } } : {}),
-    });
-    const { groupsOf, woken } = watch(caches);
-
-    const isSameGroup = isGithubRun && holderGroup === "deploy" && group.includes("/") && phase === "Pending";
-    expect(groupsOf(own)[0]?.legacyMember?.run.metadata.name).toBe(
-      isSameGroup && !isInsideHolder ? "holder" : undefined,
-    );
-    caches.put("workflowRuns", runOf("holder", [], status));
-    expect(woken.has("own")).toBe(isSameGroup);
-  }));
-
 const policies = fc.record(
   { cancelInProgress: oneOf(true), queue: oneOf("max"), limit: oneOf(1, 2), isReserved: oneOf(true) },
   { requiredKeys: [], noNullPrototype: true },

@@ -20,7 +20,6 @@ import { jsonEqual } from "#util/json.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { createFamily, isNeededBy } from "../run/family.ts";
 import { findDeadlocks, type Waiter } from "./deadlocks.ts";
-import { legacyGroupName } from "./group-name.ts";
 import { watchLeftovers } from "./leftovers.ts";
 import { byAge, groupKeyOf, groupsAround, idOf, type Member, memberAbove, memberAround, membersOf } from "./members.ts";
 import { groupFacts, groupObservers, memberFacts, type ObservedGroup } from "./observe-group.ts";
@@ -67,7 +66,6 @@ export function watchGroups(
       wakeMembers(key);
     }
 
-    wakeLegacyWaiters(old, run.metadata.namespace ?? "");
     // The member to cancel can be in another group than the member that has closed the cycle.
     for (const [newest] of deadlocksAround(run).values()) if (newest !== undefined) wake(newest.run);
   });
@@ -77,13 +75,6 @@ export function watchGroups(
     if (queue.members.length === 0) reserved.delete(key);
 
     for (const member of queue.members) if (!isUnaffected(member, queue)) wake(member.run);
-  }
-
-  /** Wakes the runs that wait for a GitHub run which joined their group under its earlier name. */
-  function wakeLegacyWaiters(old: WorkflowRun | undefined, namespace: string): void {
-    const legacy = new Set(old?.status?.trigger && membersOf(old).map(({ group }): string | undefined => group));
-    for (const waiter of legacy.size === 0 ? [] : cache.byIndex("waitsForGroup", namespace))
-      if (membersOf(waiter).some(({ group }) => legacy.has(legacyGroupName(group)))) wake(waiter);
   }
 
   /** Yields each call above a run as the caller and the called run, from the inside out. */
@@ -99,7 +90,7 @@ export function watchGroups(
   }
 
   function enclosingGroups({ run, job }: Member): string[] {
-    // A run that an earlier version created has no annotation with the groups of its callers.
+    // A stored run from before release 0.3.0 has no annotation with the groups of its callers.
     const above = callsAbove(run).flatMap(([caller, { metadata }]) =>
       groupsAround(caller, metadata.labels?.[labels.job]),
     );
@@ -149,13 +140,6 @@ export function watchGroups(
     );
   }
 
-  /** After an upgrade, a repository's group waits for the GitHub runs that joined it under its earlier name. */
-  function legacyMemberBefore({ run, group, phase }: Member, enclosing: readonly string[]): Member | undefined {
-    const name = legacyGroupName(group);
-    if (phase !== "Pending" || name === undefined || enclosing.includes(name)) return undefined;
-    return membersIn(groupKeyOf({ run, group: name })).find((member) => member.run.status?.trigger !== undefined);
-  }
-
   function reserve(key: string): GroupQueue {
     const queue = queueOf(membersIn(key));
     if (queue.admitted.size > 0) reserved.set(key, queue.admitted);
@@ -177,12 +161,10 @@ export function watchGroups(
 
     const isNext = own.phase === "Pending" && admitted.has(idOf(own));
     const holders = members.filter(({ phase }) => phase !== "Pending");
-    const legacyMember = legacyMemberBefore(own, enclosing);
     return {
       own,
       members,
       enclosingGroups: enclosing,
-      legacyMember,
       cycle,
       ...(isNext && { previousWork: workBefore(own, holders, time) }),
     };

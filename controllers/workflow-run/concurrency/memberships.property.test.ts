@@ -7,7 +7,7 @@ import { forAll, oneOf, rarely, type ValueOf } from "#test/support/for-all.ts";
 import { timestamp } from "#util/time.ts";
 import { compileTemplate } from "#workflows/expressions/compile.ts";
 import { scheduleScope } from "#workflows/expressions/scopes.ts";
-import { groupName, legacyGroupName, maxGroup } from "./group-name.ts";
+import { groupName, maxGroup } from "./group-name.ts";
 import { GroupMemberships } from "./memberships.ts";
 
 const invalid = "${{ fromJSON('{') }}";
@@ -70,5 +70,4 @@ test("the groups of different repositories have different names, which fit into 
     expect(first).not.toBe(second);
     expect(first).toHaveLength(Math.min(whole.length, maxGroup));
     expect(first === whole).toBe(whole.length <= maxGroup);
-    expect([legacyGroupName(whole), legacyGroupName(written)]).toEqual([written, undefined]);
   }));

@@ -11,7 +11,6 @@ export interface ObservedGroup {
   readonly members: readonly Member[];
   /** The groups of the jobs and runs that enclose this member. */
   readonly enclosingGroups: readonly string[];
-  readonly legacyMember?: Member | undefined;
   readonly previousWork?: PreviousWork;
   /** The members that wait for each other, if this member is the newest of them. */
   readonly cycle?: readonly Member[] | undefined;
@@ -32,14 +31,7 @@ export function memberFacts(member: Member): GroupMember {
   };
 }
 
-export function groupFacts({
-  own,
-  members,
-  enclosingGroups,
-  legacyMember,
-  previousWork,
-  cycle,
-}: ObservedGroup): GroupFacts {
+export function groupFacts({ own, members, enclosingGroups, previousWork, cycle }: ObservedGroup): GroupFacts {
   const cached = members.find((member) => idOf(member) === idOf(own));
   const others = members.filter((member) => member !== cached);
   return {
@@ -47,7 +39,6 @@ export function groupFacts({
     older: others.filter((member) => byAge(member, own) < 0).map(memberFacts),
     own: cached && memberFacts(cached),
     newer: others.filter((member) => byAge(own, member) < 0).map(memberFacts),
-    legacyMember: legacyMember && nameOf(legacyMember),
     ...previousWork,
     cycle: cycle?.map((member) => ({ name: nameOf(member), group: member.group })),
   };

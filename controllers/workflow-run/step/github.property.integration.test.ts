@@ -74,9 +74,8 @@ test("a step gets the secrets that it uses if the Runtime lists their Secret, an
     ]);
   }));
 
-// A GitHub run without a repository stores the same group name as a run from an earlier release.
 test.each(["own/repo", "other/repo", "no repository", "a native workflow"])(
-  "a group is shared only within a repository and with GitHub runs that have none (holder: %s)",
+  "a group is shared only within a repository (holder: %s)",
   (holder) =>
     forAllWithFixture(fc.mixedCase(fc.constant("deploy")), 1, async (group, fixture) => {
       await fixture.start();
@@ -91,7 +90,7 @@ test.each(["own/repo", "other/repo", "no repository", "a native workflow"])(
 
       await submit(fixture, { concurrency: "deploy" }, { repository: "own/repo" });
       const waits = async () => (await fixture.child("ci", "a", "set-up-job")) === undefined;
-      expect(await waits()).toBe(holder === "own/repo" || holder === "no repository");
+      expect(await waits()).toBe(holder === "own/repo");
       await fixture.finish("holder", "a", "set-up-job", "Failed");
       await fixture.plane.elapse(200);
       expect(await waits()).toBe(false);

@@ -12,7 +12,7 @@ function lineUpToOwn({ older, own, newer }: GroupFacts): GroupMember[] {
 function aheadOf(group: GroupFacts): string | undefined {
   const together = lineUpToOwn(group);
   const fits = group.own && together.every(({ limit = 1 }) => together.length <= limit);
-  return fits ? group.legacyMember : together[0]?.name;
+  return fits ? undefined : together[0]?.name;
 }
 
 function limitAdvice(group: GroupFacts, ownLimit: number): string {

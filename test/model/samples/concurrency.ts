@@ -42,7 +42,6 @@ const samples: Samples<ConcurrencyEvent> = {
     { ...alone, workspaces: [{ ...workspace, hasOwner: false }] },
     { ...afterDeletion, unfinished: ["Run a", "Run b"] },
     { ...behind, unfinished: ["Run a"] },
-    { ...alone, legacyMember: "a" },
     { ...alone, older: [pending("a")] },
     { ...alone, enclosingGroups: ["other", "group"] },
     {
