@@ -1,7 +1,7 @@
 /** Seals and clones environments whose packages are written by hand. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { lstat, mkdir, readFile, realpath, rename, stat, symlink, writeFile } from "node:fs/promises";
+import { lstat, mkdir, readFile, realpath, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
@@ -126,7 +126,7 @@ import json, os, shutil, sys
 top, environment = sys.argv[1:]
 files = json.load(open(f"{top}/files.json"))
 listing = files["venv"]
-listing["links"] = [path for path in listing["links"] + listing["folders"] if path.endswith((".py", "__pycache__"))]
+listing["links"] = [path for path in listing["copies"] + listing["folders"] if path.endswith((".py", "__pycache__"))]
 for kind in ("copies", "folders"):
     listing[kind] = [path for path in listing[kind] if "__pycache__" not in path and not path.endswith(".py")]
 json.dump(files, open(f"{top}/files.json", "w"))
@@ -157,6 +157,26 @@ json.dump(state, open("kruntimes/state.json", "w"))`;
   await clone(fresh, [packages]);
   expect(existsSync(await python(`${fresh}/bin/python`, "import a; print(a.__cached__)"))).toBe(true);
   expect(await python(`${fresh}/bin/python`, isLinked)).toBe("False False");
+});
+
+test("an installation and an environment of release 0.6.0 can be used and replaced", async () => {
+  const environment = await folderOf({});
+  const packages = await installation(["a", "1"], ["b", "1"]);
+  const files = JSON.parse(await readFile(`${packages}/files.json`, "utf8"));
+  // That release requires this key, and lists code in it.
+  expect([files.venv.links, files.generated.links]).toEqual([[], []]);
+  const isCode = (path: string) => /\.pyc?$/.test(path);
+  files.venv.links = files.venv.copies.filter(isCode);
+  files.venv.copies = files.venv.copies.filter((path: string) => !isCode(path));
+  await writeFile(`${packages}/files.json`, JSON.stringify(files));
+
+  await clone(environment, [packages]);
+  expect(await versionsIn(environment)).toBe("1 1 1 1");
+
+  // That release listed no origins for an environment that it had taken over from 0.5.0.
+  await rm(`${environment}/kruntimes/origins.json`);
+  await clone(environment, [await installation(["a", "2"], ["b", "2"])]);
+  expect(await versionsIn(environment)).toBe("2 2 2 2");
 });
 
 test("no path of an environment leads to its installation or to the image's pip", async () => {

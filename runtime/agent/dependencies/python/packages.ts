@@ -4,7 +4,6 @@ import { InstallFailedError } from "../errors.ts";
 import { obtain } from "../obtain.ts";
 import { stageFiles, writeFiles } from "../source.ts";
 import type { Cause } from "./failures.ts";
-import { programs } from "./gen/programs.gen.ts";
 import { identityOf } from "./interpreter.ts";
 import type { Recipe, Tool } from "./plan-types.ts";
 import { firstLineOf, type PythonContext, PythonInstaller, StepFailedError } from "./python-installer.ts";
@@ -26,7 +25,7 @@ export async function obtainPackages(context: PythonContext, locals: readonly Lo
 }
 
 async function fill(context: PythonContext, python: PythonInstaller, locals: readonly LocalPackage[]): Promise<void> {
-  const { deps, interpreter, plan } = context;
+  const { interpreter, plan } = context;
 
   const subject = `the dependencies in ${plan.from}`;
   const { usesTool, obstacle, stubs } = await installPackages(context, python, { subject, locals });
@@ -41,9 +40,6 @@ async function fill(context: PythonContext, python: PythonInstaller, locals: rea
     isLocal,
     bundled,
   });
-  // An agent of release 0.5 can restore this installation, and expects the wrapper in it.
-  await deps.files.makeDirectory(`${python.directory}/uv`);
-  await deps.files.writeFile(`${python.directory}/uv/uv`, Buffer.from(programs["uv.sh"]), 0o755);
 
   const notes = usesTool ? await outdatedLockNotes(context, python) : [];
   if (obstacle !== undefined)

@@ -99,7 +99,7 @@ class Tree:
         self.kinds = {path: kind for kind in ("folders", "symlinks", "copies", "templates") for path in listing[kind]}
         self.targets = dict(listing["symlinks"])
 
-        # Only release 0.5.0 creates these links. Its installations also list whole folders of bytecode here.
+        # The stored installations of 0.5.0 and 0.6.0 list their code here. Release 0.5.0 lists bytecode by its folders.
         for path in listing["links"]:
             self.kinds[path] = "copies"
             if path.endswith(BYTECODE):
@@ -183,20 +183,8 @@ def is_linked(path: str) -> bool:
     return os.path.islink(path) and os.readlink(path).lstrip("./").startswith("kruntimes/")
 
 
-def origins_of_earlier_release(state: dict[str, Any], site: str) -> dict[str, None]:
-    """Release 0.5.0 recorded only the packages that it cloned, and release 0.4.0 recorded nothing."""
-    paths = [path for name in state.get("distributions", []) for path in files_of(".", state["site"], name)]
-    paths += [*state.get("templates", []), *state.get("unfinished", []), "pyvenv.cfg", f"{site}/zz-kruntimes.pth"]
-    for path in all_paths():
-        is_interpreter = path.startswith("bin/python") and os.path.islink(path)
-        is_folder = os.path.isdir(path) and not os.path.islink(path)
-        if is_interpreter or is_folder or is_linked(path):
-            paths.append(path)
-    return dict.fromkeys(paths)
-
-
 def copy_linked_files() -> None:
-    """In the environments of release 0.5.0, code is linked to the installations. Python writes the bytecode again."""
+    """Deletes the links to folders of bytecode, which Python writes again."""
     for path in filter(is_linked, all_paths()):
         _, index, target = os.readlink(path).lstrip("./").split("/", 2)
         origin = f"{REQUEST['installations'][int(index)]}/{target}"
@@ -206,6 +194,30 @@ def copy_linked_files() -> None:
             os.rename("kruntimes/copy", path)
         else:
             os.unlink(path)
+
+
+def migrate(state: dict[str, Any]) -> None:
+    """Gives every environment a list of origins, and replaces the links in a stored environment with copies.
+
+    Release 0.4.0 recorded nothing. Release 0.5.0 recorded only the packages that it cloned, and linked their code to
+    the installations. Release 0.6.0 replaced those links without listing the origins.
+    """
+    if state.get("hasCopies") and os.path.exists(ORIGINS):
+        return
+
+    paths = [path for name in state.get("distributions", []) for path in files_of(".", state["site"], name)]
+    paths += [*state.get("templates", []), *state.get("unfinished", []), "pyvenv.cfg"]
+    for path in all_paths():
+        is_interpreter = path.startswith("bin/python") and os.path.islink(path)
+        is_folder = os.path.isdir(path) and not os.path.islink(path)
+        if is_interpreter or is_folder or is_linked(path) or path.endswith("/site-packages/zz-kruntimes.pth"):
+            paths.append(path)
+    # The next clone replaces every path that has no origin.
+    write_json(ORIGINS, dict.fromkeys(paths))
+
+    if state.get("ids") == REQUEST["ids"]:
+        copy_linked_files()
+        write_json(STATE, {**state, "paths": PATHS, "hasCopies": True})
 
 
 def relink_shared_files() -> None:
@@ -219,7 +231,7 @@ def relink_shared_files() -> None:
 
 
 def copy_bundled_packages() -> None:
-    """Copies the image's pip, which zz-kruntimes.pth expects in `kruntimes/0`. Release 0.5.0 requires a link there."""
+    """Copies the image's pip, which zz-kruntimes.pth expects in `kruntimes/0`. That link is part of the format."""
     import shutil
 
     for name in filter(str.isdigit, os.listdir("kruntimes")):
@@ -269,7 +281,7 @@ def clone(state: dict[str, Any]) -> None:
         owners.update([(path, tree) for path in tree.kinds if path not in owners])
     origins = {path: ids[tree] for path, tree in owners.items()}
 
-    earlier = read_json(ORIGINS) if os.path.exists(ORIGINS) else origins_of_earlier_release(state, site)
+    earlier = read_json(ORIGINS)
     # Without IDs, the earlier clone was interrupted, and its files can be truncated.
     current = {path for path, origin in earlier.items() if "ids" in state and origin and origins.get(path) == origin}
     kept = {path for name in own for path in files_of(".", site, name)}
@@ -281,7 +293,6 @@ def clone(state: dict[str, Any]) -> None:
         "distributions": [name for tree, name in shared if winners[name_of(name)] is tree],
         "templates": [path for path, tree in owners.items() if tree.kinds[path] == "templates"],
         "hasCopies": True,
-        "hasGenerated": True,
     }
     write_json(STATE, new_state)
     write_json(ORIGINS, origins)
@@ -332,8 +343,6 @@ def main() -> None:
 
     os.makedirs("kruntimes", exist_ok=True)
     state = read_json(STATE) if os.path.exists(STATE) else {}
-    if not state.get("hasCopies"):
-        remove(ORIGINS)
     if state.get("paths", PATHS) != PATHS:
         relocate(state)
     relink_shared_files()
@@ -342,11 +351,9 @@ def main() -> None:
     if not has_bundled or state.get("ids", [])[:1] != REQUEST["ids"][:1]:
         copy_bundled_packages()
 
+    migrate(state)
     if state.get("ids") != REQUEST["ids"]:
         clone(state)
-    elif not state.get("hasCopies"):
-        copy_linked_files()
-        write_json(STATE, {**state, "paths": PATHS, "hasCopies": True})
 
     if REQUEST["generated"] != "keep":
         add_generated_files()

@@ -26,8 +26,6 @@ ENVIRONMENT = Path("venv").absolute()
 PROJECT = Path("project").absolute()
 SITE = next(ENVIRONMENT.glob("lib/*/site-packages"))
 
-# Agents of release 0.5.0 also read files.json, and need to know which files they can link. Later releases copy them.
-CODE = re.compile(r"\.(pyc?|so(\.[\d.]+)?|dylib|a)$")
 MAX_TEMPLATE_BYTES = 256 * 1024
 PLACEHOLDERS = [
     (spelling, placeholder)
@@ -108,6 +106,7 @@ def add_placeholders(path: Path) -> bool:
 
 
 def list_files(top: Path) -> dict[str, Any]:
+    # `links` stays empty. Agents of 0.6.0 require the key, and read this file during a rolling upgrade or a rollback.
     listing: dict[str, Any] = {"folders": [], "links": [], "copies": [], "templates": [], "symlinks": {}}
 
     for folder, folders, names in os.walk(top):
@@ -123,8 +122,7 @@ def list_files(top: Path) -> dict[str, Any]:
             elif path.is_file():
                 may_be_text = path.suffix != ".pyc" and (path.stat().st_size <= MAX_TEMPLATE_BYTES or name == "RECORD")
                 is_template = may_be_text and add_placeholders(path)
-                is_linked = top == ENVIRONMENT and CODE.search(name)
-                listing["templates" if is_template else "links" if is_linked else "copies"].append(relative)
+                listing["templates" if is_template else "copies"].append(relative)
     return listing
 
 
