@@ -5,7 +5,6 @@
  */
 
 import { parseTime, timestamp } from "#util/time.ts";
-import { batchEntry } from "../batches/children.ts";
 import type { ArtifactRef } from "../kinds/artifact-ref.ts";
 import type { Run } from "../kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "../kinds/workflow-run.ts";
@@ -14,7 +13,7 @@ import type { KubeObject } from "../meta.ts";
 import { workflowRuns } from "../resources.ts";
 import { gitSourceArtifact } from "../sources/git.ts";
 import { maxExpiryRecords } from "./retention.ts";
-import type { ArtifactStamp } from "./stamp.ts";
+import { type ArtifactStamp, isAtOrBefore, isKeptWithBatch, wasStoredBy } from "./stamp.ts";
 
 export type ArtifactState = "Available" | "Expired" | "Deleted";
 
@@ -57,11 +56,6 @@ export const callerOf = ({ metadata }: KubeObject) =>
 export const ownLifetimeOf = (object: Run | WorkflowRun): ArtifactLifetime =>
   callerOf(object) ? {} : lifetimeOf(object);
 
-function isBatchResult({ location }: ArtifactRef): boolean {
-  const entry = (location.filesystem?.path ?? location.s3?.key ?? "").split("/").at(-3);
-  return entry?.startsWith(batchEntry("")) ?? false;
-}
-
 /** Returns when an artifact expires, in milliseconds since the epoch. It is undefined without a retention or an end. */
 export function expiryTime({ retentionSeconds }: ArtifactStamp, lifetime: ArtifactLifetime): number | undefined {
   const end = parseTime(lifetime.completionTime);
@@ -70,25 +64,18 @@ export function expiryTime({ retentionSeconds }: ArtifactStamp, lifetime: Artifa
 
 /** An artifact that has expired or has been deleted never becomes available again. */
 export function artifactState(ref: ArtifactRef, lifetime: ArtifactLifetime, now: number): ArtifactState {
-  // Releases up to 0.4.0 promised to keep the results of a batch job as long as its Batch.
-  const isExempt = ref.name === gitSourceArtifact || (ref.runAttempt === undefined && isBatchResult(ref));
+  const isExempt = ref.name === gitSourceArtifact || isKeptWithBatch(ref);
   return isExempt ? "Available" : stateOfStamp(ref, lifetime, now);
 }
 
-/**
- * Attempts are told apart by their numbers. Only the data of releases up to 0.4.0 has no number, so that the clock of
- * its agent must be compared with the controller's clock.
- */
 export function stateOfStamp(stamp: ArtifactStamp, lifetime: ArtifactLifetime, now: number): ArtifactState {
-  const { runAttempt, createdAt, retentionSeconds = Number.POSITIVE_INFINITY } = stamp;
+  const { retentionSeconds = Number.POSITIVE_INFINITY } = stamp;
   const { deletedUpTo, deletedArtifacts, expiredArtifacts = [] } = lifetime;
-  const isCovered = (attempt = 0, storedBefore?: string) =>
-    runAttempt === undefined ? isAtOrBefore(createdAt, storedBefore) : runAttempt <= attempt;
-  if (deletionOfLastAttempt(lifetime) !== undefined || isCovered(deletedArtifacts?.attempt, deletedUpTo))
+  if (deletionOfLastAttempt(lifetime) !== undefined || wasStoredBy(stamp, deletedArtifacts?.attempt, deletedUpTo))
     return "Deleted";
 
   const hadExpired = expiredArtifacts.some(
-    (record) => retentionSeconds <= record.retentionSeconds && isCovered(record.attempt, record.storedBefore),
+    (record) => retentionSeconds <= record.retentionSeconds && wasStoredBy(stamp, record.attempt, record.storedBefore),
   );
   return hadExpired || now >= (expiryTime(stamp, lifetime) ?? Number.POSITIVE_INFINITY) ? "Expired" : "Available";
 }
@@ -106,10 +93,6 @@ function deletionOfLastAttempt({
 export function recordDeletion(lifetime: ArtifactLifetime, attempt: number): DeletionRecord | undefined {
   const mark = deletionOfLastAttempt(lifetime);
   return mark === undefined ? undefined : { attempt, mark };
-}
-
-function isAtOrBefore(time: string | undefined, limit: string | undefined): boolean {
-  return (parseTime(time) ?? Number.POSITIVE_INFINITY) <= (parseTime(limit) ?? Number.NEGATIVE_INFINITY);
 }
 
 /**

@@ -50,9 +50,18 @@ export function countJobs(status: Fields): Pick<Fields, "jobResults" | "jobCount
   return withoutUndefined({ jobResults: jobResultsOf(jobs), jobCounts: countsWithSkipsOf(jobs) });
 }
 
-/** Adds the counts that earlier releases did not store. A summarized status does not list all jobs, so it gets none. */
+/**
+ * Reads stored data: adds `jobResults` and `jobCounts`, which are missing before releases 0.2.0 and 0.5.0. A summarized
+ * status does not list all jobs, so it gets no counts.
+ *
+ * Only code that displays a run applies this function and {@link shownWaitOf}. In the API client, they would cost time
+ * for every watch event, and controllers would write their results back.
+ */
 export const withJobCounts = <Status extends Fields>(status: Status): Status =>
   status.jobDetails === undefined ? { ...countJobs(status), ...status } : status;
+
+/** Reads stored data: returns `status.waiting`, which is missing before release 0.2.0. */
+export const shownWaitOf = (status: Fields): Wait => status.waiting ?? waitOf(status);
 
 /** Returns the most detailed of the stored counts, as the printer column does. */
 export const storedJobCountsOf = ({ jobCounts, jobResults, progress }: Fields = {}): string | undefined =>

@@ -7,7 +7,7 @@ import { isInQueue, queuedMsOf, runningMsOf } from "#api/workflows/job-times.ts"
 import { hasEnded } from "#api/workflows/phases.ts";
 import { shownJobs } from "#api/workflows/shown-jobs.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
-import { jobCountsOf, stepMessage, waitOf } from "#api/workflows/summary.ts";
+import { jobCountsOf, shownWaitOf, stepMessage } from "#api/workflows/summary.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
@@ -207,9 +207,9 @@ function stepNode(job: JobStatus, step: StepStatus, now: number): TreeNode {
   };
 }
 
-/** Returns what an unfinished run is waiting for. Runs of earlier releases have no `status.waiting`. */
+/** Returns what an unfinished run is waiting for. */
 export function blockingCondition({ status }: WorkflowRun): Pick<Condition, "reason" | "message"> | undefined {
-  return status === undefined || hasEnded(status.phase) ? undefined : (status.waiting ?? waitOf(status));
+  return status === undefined || hasEnded(status.phase) ? undefined : shownWaitOf(status);
 }
 
 /** Returns a remark such as `waited 12s`. */

@@ -61,7 +61,7 @@ function withCommit(context: Readonly<Record<string, unknown>>, { status }: Work
 function ownSettings(run: WorkflowRun, values: Inputs, plan: GithubPlan): GithubSettings {
   const { settings = {}, overrides = {} } = plan;
   const attempt = String(run.status?.attempt ?? 1);
-  // A run that an earlier release started has no numbers in its snapshot, and must keep its ID.
+  // The stored snapshot of a run from before release 0.2.0 has no numbers, and the run must keep its ID.
   const defaults = { run_id: originalUidOf(run), run_number: "1" };
   let contexts: Readonly<Record<string, unknown>> = {
     github: { ...defaults, ...settings.context, ...run.spec.github?.context, run_attempt: attempt },
