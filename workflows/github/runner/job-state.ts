@@ -22,8 +22,8 @@ export interface StepRecord {
 export interface JobState {
   /**
    * `GITHUB_WORKSPACE`, relative to the directory of the job's PersistentWorkspace. It is not set in a native workflow,
-   * or if an earlier version of kruntimes set up the job. Such a job works directly in that directory, and keeps the
-   * toolchain homes of the machine.
+   * or in the stored state of a job from before release 0.2.0. Such a job works directly in that directory, and keeps
+   * the toolchain homes of the machine.
    */
   workspace?: string;
   /** The content of `$GITHUB_ENV`. */

@@ -42,6 +42,13 @@ test("a job that an earlier version set up keeps its workspace and its toolchain
   expect(await output(job, "echo $(cat built) $CARGO_HOME $PWD")).toBe(`kept /image/cargo ${job.workspace}`);
 });
 
+test("a local job that was set up before release 0.2.0 uses the user's Rust toolchains", async () => {
+  const user = testJob({ files: { ".rustup/settings.toml": "" } }).workspace;
+  const job = testJob({ env: { RUNNER_USER_HOME: user } });
+  writeFiles(job.home, { ".github/state.json": JSON.stringify(emptyJobState()) });
+  expect(await output(job, "echo $RUSTUP_HOME")).toBe(`${user}/.rustup`);
+});
+
 test.each([".local/bin", ".cargo/bin", ".gem/bin"])("a program in ~/%s is on PATH", async (directory) => {
   const job = await jobOn();
   writeFiles(job.home, { [`${directory}/tool`]: "#!/bin/sh\necho found" });

@@ -64,7 +64,7 @@ export class Invocation implements CommandEffects {
     const { inherited, directories, runner, state, request, node } = this.#job;
     const scope = this.#scope();
     const hasOwnHomes = state.workspace !== undefined;
-    const base = { ...inherited, ...(!request.native && toolchainVariables(directories, inherited, hasOwnHomes)) };
+    const base = { ...inherited, ...(!request.native && toolchainVariables(directories, inherited)) };
     const env: Record<string, string> = {
       ...base,
       ...(hasOwnHomes && homeVariables(directories, base)),

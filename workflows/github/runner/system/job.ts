@@ -1,5 +1,5 @@
 /** The files and the environment of the job that a step belongs to. */
-import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { StepRequest } from "../../../step-runner/protocol.ts";
 import type { JobDirectories } from "../built-in.ts";
@@ -46,6 +46,7 @@ export class Job implements JobFacts {
     this.state = request.native ? { ...state, env: {}, path: [] } : state;
     this.inherited = {
       ...(Object.fromEntries(visible) as Record<string, string>),
+      ...(!request.native && variablesOfVersion1(state, env)),
       GITHUB_WORKSPACE: workspace,
       KRUNTIME_WORKSPACE: workspace,
     };
@@ -161,6 +162,15 @@ function readState(directory: string): JobState | undefined {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
     return undefined;
   }
+}
+
+/**
+ * Reads stored data: a job that was set up before release 0.2.0 has no `workspace`, and no toolchains in its home. In a
+ * local run, such a job uses the user's Rust toolchains.
+ */
+function variablesOfVersion1({ workspace }: JobState, { RUNNER_USER_HOME: home, RUSTUP_HOME }: Environment) {
+  const usesUserHome = workspace === undefined && home !== undefined && RUSTUP_HOME === undefined;
+  return usesUserHome && existsSync(`${home}/.rustup`) && { RUSTUP_HOME: `${home}/.rustup` };
 }
 
 /**

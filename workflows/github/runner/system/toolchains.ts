@@ -101,18 +101,12 @@ function inheritPackages(image: string, jobPrefix: string): void {
 }
 
 /** Returns the variables that give the job a separate npm prefix, Python and temporary directory. */
-export function toolchainVariables(
-  directories: JobDirectories,
-  env: Environment,
-  hasOwnHomes: boolean,
-): Record<string, string> {
+export function toolchainVariables(directories: JobDirectories, env: Environment): Record<string, string> {
   const { job, home } = directories;
   const short = shortDirectory(directories);
   // On a local cluster, the path contains the Pod's UID. npm takes any UID for a token, and does not print such a path.
   const alias = short !== undefined && /[0-9a-f]{8}(-[0-9a-f]{4}){3}-/.test(home) ? `${short}/home` : undefined;
   const prefix = `${alias === undefined ? job : job.replace(home, alias)}/npm`;
-  const rustup = `${env.RUNNER_USER_HOME}/.rustup`;
-  const hasRustup = env.RUNNER_USER_HOME !== undefined && env.RUSTUP_HOME === undefined && existsSync(rustup);
   return {
     TMPDIR: `${short ?? job}/tmp`,
     NPM_CONFIG_PREFIX: prefix,
@@ -120,8 +114,6 @@ export function toolchainVariables(
     // npm reads both spellings, and an image might set this one.
     ...(env.npm_config_prefix !== undefined && { npm_config_prefix: prefix }),
     ...(existsSync(`${job}/python`) && { PATH: `${job}/python/bin:${env.PATH}` }),
-    // A job that an earlier version of kruntimes set up has no toolchains in its home.
-    ...(hasRustup && !hasOwnHomes && { RUSTUP_HOME: rustup }),
   };
 }
 
