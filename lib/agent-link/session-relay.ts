@@ -183,7 +183,7 @@ function handshake(connection: Duplex, path: string, { key, protocol }: Offer): 
     outgoing.on("upgrade", (response, agent, head) => {
       if (response.headers["sec-websocket-protocol"] !== protocol) {
         agent.destroy();
-        const message = `the session's Pod runs an older version of kruntimes without ${protocol}; open a new session`;
+        const message = `the session's Pod did not accept the protocol ${protocol}; open a new session`;
         return reject(new StatusError(failure(426, "UpgradeRequired", message)));
       }
 

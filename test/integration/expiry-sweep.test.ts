@@ -171,11 +171,11 @@ test.each([
 
 test.each([
   ["is unavailable", () => Promise.reject(new Error("unavailable"))],
-  ["is served by an earlier release", async () => ({ status: { unreferenced: ["step"] } })],
+  ["returns no list of artifacts", async () => ({ status: { unreferenced: ["step"] } })],
 ])("nothing expires while the archive %s", async (_, review) => {
   const ref = await stored("a", 1);
   await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
-  await expect(sweep(review)).rejects.toThrow(/unavailable|earlier release/);
+  await expect(sweep(review)).rejects.toThrow(/unavailable|does not list/);
   expect(await isKept(ref)).toBe(true);
 });
 

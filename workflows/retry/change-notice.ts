@@ -56,8 +56,7 @@ function gitReasons({ status }: WorkflowRun): string[] {
   return [`the Git source stays at commit ${listOf(commits, 3)}`];
 }
 
-/** Also matches the longer advice of an older controller. */
-const noticePattern = /; ([^;]+) \((?:to continue |start a new run ).*/;
+const noticePattern = new RegExp(`; ([^;]+) \\((?:${reuseAdvice}|${newRunAdvice}).*`);
 
 /** Returns the notice in the message of a Retry or a Skip, without its advice. */
 export const changeNoticeIn = (message: string): string | undefined => noticePattern.exec(message)?.[1];

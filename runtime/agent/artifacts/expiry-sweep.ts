@@ -99,7 +99,7 @@ async function addArchiveClaims(
     const path = referenceReviewsPath(namespace);
     const { status } = await client.transport.request<ReferenceReview>({ method: "POST", path, body, signal });
     if (status?.artifacts === undefined)
-      throw new Error("the run-extension-api is from an earlier release, and cannot report which artifacts are needed");
+      throw new Error("the response of the run-extension-api does not list which artifacts are needed");
 
     for (const key of status.artifacts.released) claims.released.add(key);
     for (const key of status.artifacts.held) claims.held.add(key);

@@ -59,12 +59,9 @@ export const environmentFlag = "--environment";
 /** A session has no script, so the request arrives in numbered variables with this prefix. */
 export const requestVariablePrefix = "KRT_STEP_REQUEST_";
 
-/** The runner of an older Pod takes the flag for a script that does not exist, and fails. */
 const enterScript = `#!/bin/sh
 ${findProgram}
-krt_commands=$(${runner} ${environmentFlag} 2> /dev/null) ||
-  echo "krt: this Pod cannot provide the variables and the directory of a GitHub step, probably because it runs an older release" >&2
-eval "$krt_commands"
+eval "$(${runner} ${environmentFlag})"
 exec "$@"
 `;
 
