@@ -34,8 +34,8 @@ export interface ReferenceReview {
 }
 
 /**
- * Whether the agent of a Pod or Pod template would delete the data of archived runs. The Pod is either from an earlier
- * release, or was created before the archive was enabled.
+ * Whether the agent of a Pod or Pod template would delete the data of archived runs. Such a Pod was created
+ * before the archive was enabled.
  */
 export const sweepsWithoutArchive = ({ metadata }: Pick<AgentPod, "metadata">): boolean =>
   metadata?.annotations?.[annotations.archiveAware] !== "true";

@@ -9,7 +9,7 @@ export const maxListedChanges = 100;
 /** Leaves room below the limit of one output. */
 const maxListBytes = 8000;
 
-/** The variable of the Run that has a {@link UseRequest}. An agent of release 0.5.0 ignores it. */
+/** The variable of the Run that has a {@link UseRequest}. */
 export const useRequestVariable = "COMPARE_USES";
 
 /** Leaves room below the limit of one variable. */

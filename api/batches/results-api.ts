@@ -28,7 +28,7 @@ export interface ResultsRequest {
   readonly hasEnded: boolean;
   readonly ledger: StoredLedger | undefined;
   readonly query: ResultsQuery;
-  /** Set if the query asks for files that can expire or be deleted. Agents up to 0.5.0 ignore it. */
+  /** Set if the query asks for files that can expire or be deleted. */
   readonly jobFiles?: JobFiles | undefined;
 }
 

@@ -3,8 +3,8 @@
  * therefore stores nothing while the timestamps describe its transitions exactly. Otherwise, it stores every transition
  * that is known.
  *
- * Components of earlier releases preserve `status.history` but do not add to it. Their transitions are read from the
- * timestamps, and the next current writer stores them. The order does not depend on the clocks of different writers.
+ * The same rule reads stored objects from before commit e3f56b6, which have only timestamps. The order does not depend
+ * on the clocks of different writers.
  */
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";

@@ -2,7 +2,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { maxHistory, maxReasonLength } from "../history/limit.ts";
 import { AtomicList, Time } from "../schema/kind.ts";
 
-// The names are not enums, so that an older CRD accepts the phases and events of a newer component.
+// The names are not enums, so that a CRD accepts the phases and events of the next release during a rolling upgrade.
 const Name = (description: string) => Type.String({ description, maxLength: 32 });
 
 export const Transition = Type.Object({

@@ -3,7 +3,7 @@
  * part 0 begins with a line that has its number, so a cursor stays valid when earlier parts are removed.
  */
 
-/** Returns the first line of a part, with its newline. Earlier releases skip it, because it is not a record. */
+/** Returns the first line of a part, with its newline. The line is not a log record. */
 export const partHeading = (part: number): string => `{"part":${part}}\n`;
 
 /** Returns the number of the part that a line begins, or undefined for any other line. */

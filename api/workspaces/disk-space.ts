@@ -44,7 +44,7 @@ export function parseSpace(text: string | undefined): PodSpace | undefined {
 export const hasSpaceFor = (space: PodSpace | undefined, bytes: number, promisedBytes = 0): boolean =>
   space === undefined || bytes === 0 || Math.min(bytes, maxFreeOf(space.totalBytes)) + promisedBytes <= space.freeBytes;
 
-/** Returns 0 for an archive of release 0.3.0, whose ID does not have a size. */
+/** Returns 0 for a stored archive of release 0.3.0, whose ID does not have a size. */
 export const restoreBytesOf = (workspace: PersistentWorkspace | undefined): number =>
   parseArchive(workspace?.spec.restoreFrom?.archive ?? "").diskBytes ?? 0;
 

@@ -16,7 +16,7 @@ export interface TransferReport {
   readonly error?: string;
 }
 
-/** The agent is still trying. This report has no `request`, because controllers of 0.3.0 would take it for a result. */
+/** The agent is still trying. This report has no `request`, because that field marks a result. */
 export interface RetryReport {
   /** The ID of the save or the restore. */
   readonly retrying: string;

@@ -75,7 +75,7 @@ export function trackArchiveIdentity(
     record = next;
   }
 
-  /** Earlier releases kept no record, but their Pod templates show that they had an archive. */
+  /** Reads stored data: release 0.2.0 kept no record, but its Pod templates show whether it had an archive. */
   const hadArchive = () => [...informers.replicaSets.values()].some(({ spec }) => !sweepsWithoutArchive(spec.template));
 
   async function load(): Promise<void> {

@@ -30,8 +30,8 @@ const reindexPauseMs = 100;
 
 /**
  * Verifies the identity of the database, and deletes expired records. The deletion also checks that the database
- * accepts writes, so it runs even if nothing expires. After each start, also adds the search terms that the records of
- * earlier releases lack.
+ * accepts writes, so it runs even if nothing expires. After each start, also adds the search terms that the stored
+ * records from before release 0.4.0 lack.
  */
 export function createMaintenance(
   deps: ControllerDeps,

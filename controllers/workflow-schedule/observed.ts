@@ -35,14 +35,14 @@ export async function observeSchedules(workflow: Workflow, editTime: () => Promi
 /** Returns the entries that count from the creation of a Workflow that has no `status.schedules`. */
 function initialSchedules({ metadata, status }: Workflow, entries: readonly Fingerprint[]): ObservedSchedule[] {
   const { generation, creationTimestamp: since } = metadata;
-  // The second case is a Workflow that was last edited before this status field existed.
+  // The second case is a stored Workflow from before commit e3f56b6, which added this status field.
   const isUnedited = generation === 1 || generation === status?.observedGeneration;
   return isUnedited && since !== undefined ? entries.map((entry) => ({ ...entry, since })) : [];
 }
 
 /**
- * Gives an ID to each entry that has none. Up to release 0.2.0, the index was the identity, and all entries shared one
- * last time.
+ * Gives an ID to each entry that has none, which is an entry of a new Workflow or the stored data of releases up to
+ * 0.2.0. In that data, the index is the identity, and all entries share one last time.
  */
 function migrate({ status }: Workflow, stored: readonly ObservedSchedule[]): EntryStatus[] {
   const schedules: EntryStatus[] = [];

@@ -26,8 +26,8 @@ export function withEntryResults(entry: Entry, runs: readonly WorkflowRun[]): En
 }
 
 /**
- * Whether a deleted run may have succeeded after this failure. Up to release 0.3.0, only the Workflow recorded its
- * successes, so an old failure would raise a false alert after an upgrade.
+ * Whether a deleted run may have succeeded after this failure. In the stored data of releases up to 0.3.0, only
+ * the Workflow has a last success, so an old failure would raise a false alert.
  */
 function mayHaveRecovered({ spec, status, workflow }: Entry, failureTime: string | undefined): boolean {
   if (spec.successfulJobsHistoryLimit !== 0 || status.lastSuccessTime !== undefined) return false;

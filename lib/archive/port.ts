@@ -130,8 +130,8 @@ export interface Archive {
     expected?: ArchiveIdentity,
   ): Promise<{ namespace: string; name: string; uid: string }[]>;
   /**
-   * Checks a page of records after the cursor, and adds the missing search terms to at most `limit` records of earlier
-   * releases.
+   * Checks a page of records after the cursor, and adds the missing search terms to at most `limit` stored records
+   * from before release 0.4.0.
    */
   reindex(cursor: ReindexCursor | undefined, limit: number, expected?: ArchiveIdentity): Promise<ReindexResult>;
   /** Lists the UIDs of the namespaces that have had this name and have records. */

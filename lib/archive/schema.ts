@@ -63,7 +63,7 @@ const migrationLock = 0x6b7274;
 
 /**
  * Applies the missing migrations, and only reads if there are none. Kysely's Migrator is not used, because it fails
- * after a rollback to an earlier release.
+ * after a rollback, when the database has a migration of the next release.
  *
  * @param db a transaction
  */

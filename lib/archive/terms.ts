@@ -21,8 +21,8 @@ const allNamespaces = "*";
 export const everyRunTerm: Buffer = termOf(allNamespaces);
 
 /**
- * Marks a record that has all search terms of this release. Unlike a column, the mark is removed when an earlier
- * release replaces the terms after a rollback.
+ * Marks a record that has all search terms of this release. Unlike a column, the mark is removed when the
+ * previous release replaces the terms after a rollback. Stored records from before release 0.4.0 have no mark.
  */
 export const versionTerm: Buffer = termOf(allNamespaces, "version", "2");
 

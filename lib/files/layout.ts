@@ -12,7 +12,7 @@ export interface WorkspaceLayout {
    * see only the user's files.
    */
   readonly reserved: string;
-  /** `.kruntimes` inside the directory, where releases up to 0.1 kept the agent's files. */
+  /** `.kruntimes` inside the directory, where the stored workspaces of the first release have the agent's files. */
   readonly former: string;
   /** Holds the UID of the PersistentWorkspace that the content belongs to. */
   readonly uidMarker: string;

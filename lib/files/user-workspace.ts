@@ -3,8 +3,8 @@ import { isolatedPaths } from "#api/runtimes/pod-layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 
 /**
- * Makes directories of the volume available in `/workspace`, where programs and saved files from earlier releases
- * expect them.
+ * Makes directories of the volume available in `/workspace`, where programs expect them. The stored
+ * snapshots from before release 0.2.0 can also contain those paths.
  */
 export async function linkIntoUserWorkspace(files: Files, names: readonly string[]): Promise<void> {
   const directory = `${files.root}/${isolatedPaths.userWorkspace}`;

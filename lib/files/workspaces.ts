@@ -119,9 +119,9 @@ export async function removeWorkspace(files: Files, layout: WorkspaceLayout): Pr
 }
 
 /**
- * Moves the files that an earlier release kept inside the workspace out of it. These are the home directory and the
- * record of staged inputs. The other files belonged to finished Runs. The old marker is removed last, so the next call
- * recovers from a crash.
+ * Migrates a stored workspace of the first release, which has the agent's files inside it. The home directory and the
+ * record of staged inputs move out. The other files belonged to finished Runs. The old marker is removed last, so the
+ * next call recovers from a crash.
  */
 async function moveFormer(files: Files, layout: WorkspaceLayout, uid: string): Promise<void> {
   const { former, reserved } = layout;

@@ -16,6 +16,6 @@ export interface StoreDescriptor {
   /** Whether a reference of this driver points into the store. */
   holds(store: ArtifactStoreSpec, location: ArtifactRef["location"]): boolean;
   access(store: ArtifactStoreSpec): StoreAccess | undefined;
-  /** The inverse of {@link access}. It must also recognize the flags of earlier releases. */
+  /** The inverse of {@link access}. It must also recognize the flags of 0.6.0 Pods during a rolling upgrade. */
   fromFlags(flag: (name: string) => string | undefined): ArtifactStoreSpec | undefined;
 }

@@ -30,7 +30,7 @@ export const storeAreasPrefix = "runs/_";
 
 /**
  * The directory of an owner's objects that belong to no Run. It is in `runs/`, because bucket policies allow only
- * that prefix. Its name is not a valid UID, so the sweep of every release skips it.
+ * that prefix. Its name is not a valid UID, so the sweep does not mistake it for the entry of a Run.
  */
 export const cachesPath = (owner: StoreOwner, area: (typeof storeAreas)[number] = "caches"): string =>
   `${storeAreasPrefix}${area}-${sha256(encodeOwner(owner)).slice(0, 32)}`;
@@ -53,8 +53,8 @@ export function isRunUid(text: string): boolean {
 }
 
 /**
- * Whether an entry holds an uploaded folder or a Git commit. Agents up to 0.3.0 do not know which sources are in use. Their
- * sweeps skip these entries, because a UID has no underscore.
+ * Whether an entry holds an uploaded folder or a Git commit. The prefix is part of the stored format, and cannot
+ * occur in a UID, which has no underscore.
  */
 export const isSourceEntry = (entry: string): boolean => /^source_[0-9a-f]{1,48}$/.test(entry);
 

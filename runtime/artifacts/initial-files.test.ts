@@ -97,7 +97,7 @@ test("an archive with the wrong digest delivers no file", async () => {
   expect(await contents()).toEqual({});
 });
 
-test("an input whose initial field is ignored fails, as it does on an older agent", async () => {
+test("only an initial input can have the working directory as its path", async () => {
   const { initial, stage } = await setup();
   initial.initial = false;
   await expect(stage()).rejects.toThrow('contains the segment "."');

@@ -1,7 +1,6 @@
 /**
  * A client sends a command again if it has no result. The archive of a session that is paused or moves lists the IDs of
- * such commands, so that the next Pod does not run them again. The IDs follow the paths in the archive's comment, where
- * agents of earlier releases ignore them.
+ * such commands, so that the next Pod does not run them again. The IDs follow the paths in the archive's comment.
  */
 import type { RunLayout } from "#files/layout.ts";
 import { type Files, FilesError } from "#files/port.ts";

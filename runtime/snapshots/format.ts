@@ -30,7 +30,7 @@ export interface SessionFiles {
 
 /**
  * Returns the saved directories by their names in the archive. If the working directory is also the home directory, the
- * name `home` is free for `/workspace`. Agents of earlier releases would reject a new name.
+ * name `home` is free for `/workspace`. These names are part of the stored format.
  */
 export const savedDirectories = ({
   workingDirectory,

@@ -91,6 +91,6 @@ export async function unpackSnapshot(
 
   const { attemptDirectory } = layout;
   if (comment && attemptDirectory) await restoreCommandIds(files, { attemptDirectory }, comment);
-  // An earlier release saved these files in /workspace/home, and they may contain that path.
+  // A stored snapshot from before release 0.2.0 has no comment. Its files can contain the path /workspace/home.
   if (!comment && layout.userWorkspace !== undefined) await linkIntoUserWorkspace(files, ["home"]);
 }

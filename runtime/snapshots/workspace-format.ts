@@ -25,7 +25,7 @@ export interface WorkspaceFiles extends SessionFiles {
   readonly isRelocatable?: boolean;
 }
 
-/** Release 0.3.0 reads this as a tar entry, and rejects the archive with a message that quotes the name. */
+/** Every stored archive of version 2 starts with exactly these bytes, so the text must not change. */
 export const signature = tarHeader({
   path: "format 2, which needs a kruntimes release after 0.3.0",
   type: "File",

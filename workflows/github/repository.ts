@@ -32,7 +32,7 @@ export const repositoryId = ({ context = {}, runner }: GithubSettings = {}): str
         .toLowerCase()
     : undefined;
 
-/** Returns the repository that a Workflow was imported from. Release 0.1.0 stored it in the inputs. */
+/** Returns the repository that a Workflow was imported from. A stored import of version 1 has it in its inputs. */
 export function importedFrom({ github, inputs, env }: WorkflowSpec): string | undefined {
   if (github !== undefined) return repositoryId(github.settings);
 

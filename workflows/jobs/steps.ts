@@ -73,7 +73,7 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
       ...(isolation && { isolation }),
       ...(identity && { identity }),
       ...(isImage && { isImage }),
-      // Earlier versions ignored runs-on next to a container, so an invalid value cannot be an error.
+      // A stored Workflow from before release 0.2.0 can have an invalid runs-on next to a container. It is ignored.
       ...(host?.errors.length === 0 && { host: { runsOn: host.template, image } }),
       steps: withArtifacts,
     },

@@ -22,8 +22,8 @@ const isCacheAction = ({ task }: PlainStep): boolean =>
   builtinInfo(actionOf(task).uses ?? "")?.name === "actions/cache";
 
 /**
- * Adds the post steps of a job. A status lists steps by position, and a job that release 0.4.0 started has only the
- * post steps of `actions/cache`. Those steps must therefore come before the post steps of the setup actions.
+ * Adds the post steps of a job. A status lists steps by position, and a stored job of release 0.4.0 has only the post
+ * steps of `actions/cache`. Those steps must therefore come before the post steps of the setup actions.
  */
 export function withPostSteps(steps: readonly PlainStep[]): PlainStep[] {
   const saving = steps.filter(({ task }) => maySaveCache(task)).reverse();

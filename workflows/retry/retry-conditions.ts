@@ -8,7 +8,8 @@ import { headValues, memberOf, progressOfNeeds } from "../values/values.ts";
 type Jobs = Readonly<Record<string, JobStatus>>;
 
 /**
- * Whether the condition that skipped a job is true in the new attempt. Release 0.2.0 also recorded a Stop in this way.
+ * Whether the condition that skipped a job is true in the new attempt. The stored runs of release 0.2.0 also record a
+ * Stop in this way.
  */
 export const isNoLongerExcluded = (job: JobPlan, jobs: Jobs, values: RunValues): boolean =>
   memberOf(jobs, job.id)?.reason === "ConditionNotMet" && holds(job, jobs, values);

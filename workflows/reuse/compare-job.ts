@@ -28,7 +28,7 @@ import { useRequest } from "./job-texts.ts";
 /** How the source differs from the source of the reused run. */
 export interface SourceChanges {
   readonly files: readonly string[];
-  /** Which jobs use the files. It is absent if the agent is of release 0.5.0, or if a limit was exceeded. */
+  /** Which jobs use the files. It is absent if a limit was exceeded. */
   readonly report?: UseReport | undefined;
   /** Explains why the changed files are not known. Any file may have changed then. */
   readonly unknown?: string;

@@ -48,7 +48,7 @@ interface Case {
   /** By default, `train` has succeeded and `report` has failed. */
   readonly results?: Record<string, JobStatus>;
   readonly files?: string[] | SourceChanges;
-  /** The contents of files. Without them, the agent has only listed the changed files, as in release 0.5.0. */
+  /** The contents of files. Without them, the agent has only listed the changed files. */
   readonly contents?: Record<string, string>;
   readonly reuse?: Omit<ReuseSpec, "name">;
 }

@@ -58,7 +58,7 @@ export function planBackfill(
   { now, rerunBefore = 0 }: { readonly now: number; readonly rerunBefore?: number | undefined },
 ): BackfillItem[] {
   const due = pendingTime(entry, runs, now);
-  // The runs of release 0.2.0 have their time only in their name.
+  // The stored runs of releases up to 0.2.0, including archived runs, have their time only in their name.
   const byTime = Map.groupBy(runs, ({ metadata, spec }) => parseTime(spec.scheduledTime) ?? metadata.name);
   const names = new Set(runs.map(({ metadata }) => metadata.name));
   return times.map((time): BackfillItem => {

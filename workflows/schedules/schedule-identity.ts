@@ -20,7 +20,7 @@ export const fingerprintOf = (entry: Schedule): Fingerprint => ({
   concurrencyPolicy: entry.concurrencyPolicy ?? "Allow",
 });
 
-/** A field that an earlier release did not record counts as unchanged. */
+/** The stored entries of releases up to 0.2.0 have only `hash` and `cron`. A missing field counts as unchanged. */
 const similarity = (old: Partial<Fingerprint>, entry: Fingerprint): number =>
   weights.reduce((sum, [key, weight]) => ((old[key] ?? entry[key]) === entry[key] ? sum + weight : sum), 0);
 

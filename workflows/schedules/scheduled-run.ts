@@ -39,7 +39,7 @@ export function recordedEntries(workflow: Workflow): Entry[] | undefined {
   });
 }
 
-/** Whether the entry has started the run. */
+/** Whether the entry has started the run. The stored runs of releases up to 0.2.0 have only the entry's index. */
 export function belongsTo({ id, initialIndex }: EntryStatus, { metadata }: WorkflowRun): boolean {
   const { [labels.scheduleId]: runId, [labels.schedule]: index } = metadata.labels ?? {};
   return runId === undefined ? Number(index) === initialIndex : runId === id;
@@ -112,7 +112,8 @@ export const firstOpenTime = (entry: Entry): number | undefined =>
   entry.spec.suspend ? undefined : nextTime(entry.spec, handledUntil(entry));
 
 /**
- * Release 0.2.0 derived the name from the index. The same name prevents a second run during an upgrade or a rollback.
+ * The name prevents a second run for one time, so it is part of the stored format. It must match the names of stored
+ * runs, and the names that a controller of 0.6.0 chooses during a rolling upgrade.
  */
 export const runName = ({ workflow, status }: Entry, time: number): string =>
   scheduledRunName(workflow.metadata.name, status.initialIndex ?? status.id, time);
@@ -141,7 +142,7 @@ export function scheduleErrors(
 }
 
 /**
- * Up to release 0.2.0, all inputs were text. Only this kind is evaluated, so the stored schedules keep their meaning.
+ * Only an input that uses the scheduled time is evaluated. Every other input is text, even if it contains `${{`.
  */
 const usesScheduledTime = (value: unknown): value is string =>
   typeof value === "string" && /\brun(\.|\[')scheduled-(time|date)/i.test(value);

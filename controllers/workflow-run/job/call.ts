@@ -96,8 +96,7 @@ function inputsOf(context: JobContext): CallInputs {
     if ("ok" in found) return found;
     if (found[0] === undefined) continue;
 
-    // The caller decides when the artifact expires, and after a rollback, version 0.3.0 would reject the field in an
-    // input.
+    // The caller decides when the artifact expires.
     const { retentionSeconds: _, ...ref } = found[0].ref;
     inputs.push([name, ref]);
   }

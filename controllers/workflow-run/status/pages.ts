@@ -11,8 +11,8 @@ import { stepCount } from "#workflows/runs/run-size.ts";
 import { bytesOf, expectedBytes, jobBytes, maxStoredBytes, stepBytes } from "./budget.ts";
 
 /**
- * Earlier releases let a status exceed their budget by the size of its waiting steps. Such runs keep all of their
- * fields.
+ * These limits are above the budget because of stored data. Before release 0.2.0, a status could exceed the budget by
+ * the size of its waiting steps. Such runs keep all of their fields.
  */
 const maxExpectedBytes = 1024 * 1024;
 const maxObjectBytes = 1280 * 1024;

@@ -68,10 +68,7 @@ export class FunctionEndpoints {
     });
   }
 
-  /**
-   * Does not wait for the list of Functions, so that a cluster whose CRDs have not been upgraded can still call its
-   * Runs.
-   */
+  /** Does not wait for the list of Functions, because {@link find} reads a missing Function from the API server. */
   async start(signal: AbortSignal): Promise<void> {
     this.#functions.start(signal);
     this.#ready.start(signal);

@@ -135,7 +135,7 @@ async function* notReused(
 
 /**
  * Removes from `unclaimed` the sources in the snapshots of runs. `status.sources` is not sufficient, because a run gets
- * it only when it starts, and loses it in a rollback to 0.3.0.
+ * it only when it starts.
  */
 async function keepSourcesOfSnapshots(
   { client, clock, logger, namespace }: SweepDeps,

@@ -129,7 +129,7 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
       reason: error.reason,
       message: clip(maskIn("error")(error.message), maxMessageLength - omission.length) + omission,
       item: clip(line, maxQuotedItem),
-      // Clients and agents of every release take the result's own `files` for successful work.
+      // Clients and agents take the result's own `files` for successful work.
       files,
     },
     masked: masked.size > 0 ? [...masked] : undefined,

@@ -125,7 +125,7 @@ test("with a slow store and segments in any order, pages stay short and have eac
   );
 });
 
-test("the cursor of an older agent is accepted, and an invalid cursor is rejected", async () => {
+test("the second part of a cursor is ignored, and an invalid cursor is rejected", async () => {
   const batch = await storedBatch(upTo(3), 1, 1, () => 0);
   expect((await readAll(batch, { cursor: "2.4" })).lines).toEqual(["2 1"]);
   await expect(readAll(batch, { cursor: "2.0.4-1" })).rejects.toThrow("cursor is not valid");

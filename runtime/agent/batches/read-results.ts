@@ -186,8 +186,9 @@ async function asFinished(source: Source, cursor: string | undefined): Promise<P
 }
 
 /**
- * The cursor is `INDEX.0`, with the next index. Older agents scan from the segment after the dot. If a page ends before
- * it has found its first result, a third part lists the segments that it has searched.
+ * The cursor is `INDEX.0`, with the next index. The second part is unused, but agents of 0.6.0 require it during a
+ * rolling upgrade. If a page ends before it has found its first result, a third part lists the segments that it has
+ * searched.
  */
 async function inOrder(source: Source, cursor = "0.0"): Promise<Page> {
   const { ledger, selected, hasEnded, reader } = source;

@@ -46,7 +46,7 @@ function install({ context, plan, toolchain }: NodeProject, selection: Selection
   const { node, platform, version } = toolchain;
   const hide = hiddenVariables.length > 0 ? ["env", ...hiddenVariables.flatMap((name) => ["-u", name])] : [];
   const args = [...hide, tool.command, ...installArguments(tool, version, selection)];
-  // Earlier releases have stored such installations without their packages.
+  // Release 0.5.0 stored such installations without their packages. This key keeps them from being restored.
   const layout = plan.usesGlobalVirtualStore && { virtualStore: "project" };
   const settings = { node, platform, version, args, root, isFunction, ...layout };
   const request = {

@@ -125,7 +125,7 @@ metadata = { requires-dist = [{ name = "a", specifier = ">=1" }], requires-dev =
   expect(notesWith('dependencies = ["a>=2"]')).toEqual([expect.stringContaining("the requirement for a has changed")]);
 });
 
-test("a project that uses groups must build, because no earlier release has run it", () => {
+test("a project that uses groups must build", () => {
   const files = { "pyproject.toml": `${project}[build-system]\n[dependency-groups]\ndev = []` };
 
   expect(planOf(files).own.mustBuild).toBe(false);

@@ -71,7 +71,7 @@ export function planPython(request: PlanRequest, { directory, requirements }: Lo
 
   const plan = requirements === undefined ? planProject(target) : planRequirements(target, requirements);
 
-  // Projects without these fields must keep running even if they have never built. Poetry also used to only warn.
+  // A project without these fields runs even if it does not build. Poetry also used to only warn.
   const hasNewFields = groups.length + extras.length > 0 || install.file !== undefined;
   const mustBuild = hasNewFields && at(pyproject, "build-system") !== undefined && plan.tool?.name !== "poetry";
 

@@ -41,7 +41,7 @@ export class RuntimeEpoch {
   async read(signal: AbortSignal): Promise<ObservedEpoch> {
     if (this.#current !== undefined) return this.#current;
 
-    // Waiting for the watch would never end after a rollback, because the agents of 0.4.0 may not list Runtimes.
+    // Unlike a wait for the watch, this read has a time limit and reports its error.
     const { client, self } = this.#deps;
     const ref = { namespace: self.namespace, name: self.runtime };
     const runtime = await readPatiently(this.#deps, signal, () => client.of(runtimes).get(ref, signal));

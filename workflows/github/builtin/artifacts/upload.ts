@@ -86,8 +86,8 @@ function prepareTarget(context: BuiltInContext, name: string): string {
 }
 
 /**
- * The agent offers the directory only if the Runtime has opted in, so that an upgrade makes no existing workflow lose
- * artifacts.
+ * The agent offers the directory only if the Runtime has opted in, so that no workflow loses artifacts
+ * unexpectedly.
  */
 function setRetention(context: BuiltInContext, name: string): void {
   const { KRUNTIME_RETENTION_DIR: directory } = context.env();

@@ -1,7 +1,7 @@
 /**
  * Packs and unpacks the files of a cache, with flat memory. Every job has a different workspace and home directory, so
- * an archive stores these as `.` and `~`, and their original paths in its comment. Workflows that an earlier version of
- * kruntimes imported use the same format, without the comment.
+ * an archive stores these as `.` and `~`, and their original paths in its comment. The stored caches from before
+ * release 0.3.0 have no comment. Neither do the caches of version 1 imports, which pack their files with a script.
  */
 import { hash } from "node:crypto";
 import {
@@ -44,7 +44,7 @@ export function versionOf(context: BuiltInContext, patterns: string): string {
   return digest(`${GITHUB_REPOSITORY || RUNNER_SOURCE} ${portable.join("\n")}`);
 }
 
-/** The digest of the job's source comes last, where earlier releases ignore it. */
+/** The digest of the job's source comes last, because `Relocation` reads the paths by their positions. */
 function commentOf(context: BuiltInContext): string {
   const { KRUNTIME_SOURCE_DIGEST: source }: CacheSource = context.env();
   return [originOf(context.directories), ...(source ? [source] : [])].join(" ");

@@ -1,6 +1,6 @@
 /**
  * The directory `RUNNER_CACHE`, which jobs use at the same time. An entry is `VERSION-HASH.tar`. `VERSION-HASH.key`
- * holds its key, and `VERSION-HASH.sum` holds its digest, unless an earlier version of kruntimes saved the entry.
+ * holds its key, and `VERSION-HASH.sum` holds its digest. The stored entries from before release 0.2.0 have no digest.
  */
 import { randomUUID } from "node:crypto";
 import { mkdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";

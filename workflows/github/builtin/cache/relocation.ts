@@ -36,7 +36,7 @@ export const originOf = (directories: JobDirectories): string => pathsOf(directo
 /** Adapts the entries of one archive to the job that restores it. */
 export class Relocation {
   readonly #directories: JobDirectories;
-  /** Empty if an earlier version of kruntimes saved the archive. */
+  /** Empty for a stored archive without a comment (see `archive.ts`). */
   readonly #origin: readonly string[];
   readonly #moves: readonly PathMove[];
   readonly #files: string[] = [];

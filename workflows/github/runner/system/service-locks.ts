@@ -103,7 +103,7 @@ export class ServiceLocks {
     }
   }
 
-  /** Prefers the service's own port, which workflows could rely on in earlier versions of kruntimes. */
+  /** Prefers the service's own port, because many workflows have that port in their steps. */
   async choosePort(id: string, preferred: string): Promise<string> {
     let port = preferred;
     while ((await isListening(port)) || !(await this.#take(`port ${port}`))) {
