@@ -9,7 +9,7 @@ import sys
 from typing import Any
 
 import httpx
-from kruntimes import OperationError, connect
+from kruntimes import OperationFailedError, connect
 
 SHELL = {
     "name": "shell",
@@ -20,7 +20,7 @@ key = {"authorization": f"Bearer {os.environ.get('MODEL_KEY', 'none')}"}
 model = httpx.Client(base_url=os.environ["MODEL_URL"], headers=key, timeout=300)
 messages: list[Any] = [{"role": "user", "content": sys.argv[1]}]
 
-with connect() as cluster, cluster.open_session("python", isolated=True) as sandbox:
+with connect() as cluster, cluster.open_session("python", isolation="Pod") as sandbox:
     for _ in range(20):
         asked = {"model": os.environ["MODEL"], "messages": messages, "tools": [{"type": "function", "function": SHELL}]}
         answer = model.post("/chat/completions", json=asked).raise_for_status().json()["choices"][0]["message"]
@@ -30,9 +30,9 @@ with connect() as cluster, cluster.open_session("python", isolated=True) as sand
             break
         for call in answer["tool_calls"]:
             try:
-                done = sandbox.exec(json.loads(call["function"]["arguments"])["command"], timeout=60)
+                done = sandbox.exec(json.loads(call["function"]["arguments"])["command"], timeout_seconds=60)
                 seen = f"{done.stdout}{done.stderr}exit code {done.exit_code}"
-            except OperationError as error:
+            except OperationFailedError as error:
                 seen = str(error)
             messages.append({"role": "tool", "tool_call_id": call["id"], "content": seen[-4000:]})
     else:

@@ -7,6 +7,6 @@ from kruntimes import CallError, connect
 with connect() as cluster:
     cluster.deploy_function("greet", Path(__file__).parent / "greet.py", replicas=2)
     try:
-        print(cluster.call("greet", {"name": "Ada"}))
+        print(cluster.call_function("greet", {"name": "Ada"}))
     except CallError as error:
         print("the call failed:", error)

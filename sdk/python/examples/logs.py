@@ -3,6 +3,6 @@
 from kruntimes import connect
 
 with connect() as cluster:
-    task = cluster.submit("bash", "for n in 1 2 3; do echo line $n; done")
-    for line in cluster.logs(task.name):
+    task = cluster.submit_task("bash", "for n in 1 2 3; do echo line $n; done")
+    for line in cluster.task_logs(task.name):
         print(line.stream, line.message)
