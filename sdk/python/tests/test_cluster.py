@@ -15,7 +15,7 @@ from kruntimes import (
     NotConfiguredError,
     StatusError,
     TaskFailedError,
-    UnreachableError,
+    TransportError,
     connect,
     connect_async,
 )
@@ -47,36 +47,36 @@ def test_examples(name: str, printed: str, tmp_path: Path) -> None:
 
 def test_a_task_that_fails_says_how(cluster: Cluster) -> None:
     with pytest.raises(TaskFailedError, match="exit code 3") as caught:
-        cluster.run("bash", 'exit "$CODE"', env={"CODE": "3"})
+        cluster.run_task("bash", 'exit "$CODE"', env={"CODE": "3"}, check=True)
     assert caught.value.task.exit_code == 3
 
 
 def test_what_is_submitted_again_under_its_key_runs_once(cluster: Cluster) -> None:
-    first = cluster.submit("bash", args=["true"], key="once")
-    assert cluster.submit("bash", args=["true"], key="once").name == first.name
-    assert cluster.wait(first.name).succeeded
+    first = cluster.submit_task("bash", args=["true"], key="once")
+    assert cluster.submit_task("bash", args=["true"], key="once").name == first.name
+    assert cluster.wait_for_task(first.name).succeeded
 
 
 def test_a_task_can_be_cancelled(cluster: Cluster) -> None:
-    name = cluster.submit("bash", "sleep 60").name
-    cluster.cancel(name)
-    assert cluster.wait(name).phase == "Cancelled"
+    name = cluster.submit_task("bash", "sleep 60").name
+    cluster.cancel_task(name)
+    assert cluster.wait_for_task(name).phase == "Cancelled"
 
 
 def test_a_call_that_fails_has_the_trace_of_the_handler(cluster: Cluster) -> None:
     with pytest.raises(CallError, match="KeyError") as caught:
-        cluster.call("greet", {})
+        cluster.call_function("greet", {})
     assert caught.value.reason == "HandlerFailed"
     assert 'event["name"]' in str(caught.value)
 
 
 def test_refusals_tell_what_is_wrong(cluster: Cluster, tmp_path: Path) -> None:
     with pytest.raises(StatusError, match='function "nothing" not found') as caught:
-        cluster.call("nothing")
+        cluster.call_function("nothing")
     assert caught.value.code == 404
-    task = cluster.run("bash", args=["true"])
+    task = cluster.run_task("bash", args=["true"])
     with pytest.raises(StatusError, match="has no artifact a"):
-        cluster.download(task.name, "a", tmp_path / "a")
+        cluster.download_task_artifact(task.name, "a", tmp_path / "a")
     assert list(tmp_path.iterdir()) == []
 
 
@@ -95,8 +95,8 @@ def test_a_token_and_the_address_of_the_gateway_are_enough(cluster: Cluster, tmp
 
 
 def test_what_cannot_be_reached_is_named() -> None:
-    with connect(gateway="https://localhost:1", token="a") as nowhere, pytest.raises(UnreachableError, match="localhost:1"):
-        nowhere.call("greet")
+    with connect(gateway="https://localhost:1", token="a") as nowhere, pytest.raises(TransportError, match="localhost:1"):
+        nowhere.call_function("greet")
     with pytest.raises(KruntimesError, match="kubectl create token"):
         connect(gateway="https://localhost:1")
 
@@ -104,13 +104,13 @@ def test_what_cannot_be_reached_is_named() -> None:
 def test_items_come_one_by_one_in_asynchronous_code() -> None:
     async def items() -> list[object]:
         async with connect_async() as cluster:
-            return [item async for item in cluster.stream("count", 3)]
+            return [item async for item in cluster.stream_function("count", 3)]
 
     assert asyncio.run(items()) == [{"n": 0}, {"n": 1}, {"n": 2}]
 
 
 @pytest.mark.parametrize("follow", [True, False])
 def test_a_log_is_whole_whatever_its_lines_have(cluster: Cluster, follow: bool) -> None:
-    task = cluster.run("bash", r"printf 'a\342\200\250b\302\205c\ncaf\351\n'; seq 1200")
-    lines = [line.message for line in cluster.logs(task.name, follow=follow)]
+    task = cluster.run_task("bash", r"printf 'a\342\200\250b\302\205c\ncaf\351\n'; seq 1200")
+    lines = [line.message for line in cluster.task_logs(task.name, follow=follow)]
     assert lines == ["a\u2028b\x85c", "caf\ufffd", *map(str, range(1, 1201))]

@@ -35,9 +35,9 @@ def test_a_function_is_updated_rolled_back_scaled_and_deleted(cluster: Cluster, 
     assert (updated.revision, updated.max_replicas, cluster.call_function("life")) == (2, 3, 2)
     with pytest.raises(FunctionNotReadyError, match="SyntaxError") as caught:
         cluster.deploy_function("life", handler(tmp_path, " return 3"))
-    assert (caught.value.serving_revision, cluster.call("life")) == (2, 2)
+    assert (caught.value.serving_revision, cluster.call_function("life")) == (2, 2)
     cluster.rollback_function("life", revision=1)
-    assert cluster.call("life") == 1
+    assert cluster.call_function("life") == 1
     with pytest.raises(StatusError, match="has no revision 9"):
         cluster.rollback_function("life", revision=9)
     scaled = cluster.scale_function("life", replicas=2)
@@ -83,7 +83,7 @@ def test_a_folder_replaces_a_function_run(cluster: Cluster, tmp_path: Path) -> N
     (tmp_path / "other.py").write_text("VALUE = 'folder'\n")
     handler(tmp_path, ": return __import__('other').VALUE")
     cluster.deploy_function("moved", tmp_path)
-    assert cluster.call("moved") == "folder"
+    assert cluster.call_function("moved") == "folder"
     cluster.delete_function("moved")
 
 
@@ -94,7 +94,7 @@ def test_the_asynchronous_client_deploys_a_folder_and_reads_its_log(tmp_path: Pa
         async with connect_async() as cluster:
             await cluster.deploy_function("logged", tmp_path, replicas=2)
             await cluster.call_function("logged", 7)
-            async for line in cluster.logs("logged"):
+            async for line in cluster.function_logs("logged"):
                 if line.message == "called 7":
                     await cluster.delete_function("logged")
 

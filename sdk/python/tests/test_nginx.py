@@ -41,8 +41,8 @@ def url() -> Iterator[str]:
 
 def test_an_artifact_that_nginx_compresses_is_verified(url: str, token: str, tmp_path: Path) -> None:
     with connect(gateway=url, token=token) as cluster:
-        task = cluster.run("bash", 'seq 1000 > "$KRUNTIME_ARTIFACTS_DIR/page.html"')
-        cluster.download(task.name, "page.html", tmp_path / "page.html")
+        task = cluster.run_task("bash", 'seq 1000 > "$KRUNTIME_ARTIFACTS_DIR/page.html"')
+        cluster.download_task_artifact(task.name, "page.html", tmp_path / "page.html")
     assert (tmp_path / "page.html").read_text().split() == [str(n) for n in range(1, 1001)]
     path = f"/v1/namespaces/default/tasks/{task.name}/artifacts/page.html"
     assert httpx.get(url + path, headers={"authorization": f"Bearer {token}"}).headers["etag"].startswith("W/")
@@ -51,16 +51,16 @@ def test_an_artifact_that_nginx_compresses_is_verified(url: str, token: str, tmp
 def test_a_task_outlives_the_timeout_of_the_proxy(url: str, token: str) -> None:
     async def run_async() -> bool:
         async with connect_async(gateway=f"{url}/impatient", token=token) as cluster:
-            return (await cluster.run("bash", "sleep 2")).succeeded
+            return (await cluster.run_task("bash", "sleep 2")).succeeded
 
     assert asyncio.run(run_async())
     with connect(gateway=f"{url}/impatient", token=token) as cluster:
-        assert cluster.run("bash", "sleep 2").succeeded
+        assert cluster.run_task("bash", "sleep 2").succeeded
 
 
 def test_calls_streams_and_sessions(url: str, token: str) -> None:
     with connect(gateway=url, token=token) as cluster:
-        assert cluster.call("greet", {"name": "Ada"}) == {"hello": "Ada"}
-        assert list(cluster.stream("count", 2)) == [{"n": 0}, {"n": 1}]
+        assert cluster.call_function("greet", {"name": "Ada"}) == {"hello": "Ada"}
+        assert list(cluster.stream_function("count", 2)) == [{"n": 0}, {"n": 1}]
     with connect(gateway=f"{url}/documented", token=token) as cluster, cluster.open_session("bash") as session:
         assert session.exec("echo hello").stdout == "hello\n"

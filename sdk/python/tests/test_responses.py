@@ -60,7 +60,7 @@ def serving(*responses: Response) -> Iterator[tuple[Cluster, list[str]]]:
 def test_an_answer_as_a_value_and_as_items(kind: str, body: str, value: object, items: list[object]) -> None:
     response = (200, {"content-type": kind, "kruntimes-call-id": "1"}, body)
     with serving(response, response) as (cluster, _):
-        assert (cluster.call("f"), list(cluster.stream("f"))) == (value, items)
+        assert (cluster.call_function("f"), list(cluster.stream_function("f"))) == (value, items)
 
 
 @pytest.mark.parametrize("code", [302, 502])
@@ -83,7 +83,7 @@ def sent_away(code: int) -> str:
 def test_a_log_goes_on_where_it_was_sent_away_or_broke() -> None:
     broken = (200, {"content-length": "9999"}, record("b") + '{"str')
     with serving((200, {}, record("a") + sent_away(429)), (503, {}, ""), broken, (200, {}, record("c"))) as (cluster, paths):
-        assert [line.message for line in cluster.logs("a")] == ["a", "b", "c"]
+        assert [line.message for line in cluster.task_logs("a")] == ["a", "b", "c"]
     assert [path.split("cursor=")[1] for path in paths] == ["start", "a", "a", "b"]
 
 
@@ -130,7 +130,7 @@ def test_a_silent_log_is_reopened_at_its_cursor(monkeypatch: pytest.MonkeyPatch)
 @pytest.mark.parametrize("response", [(200, {}, record("a") + sent_away(403)), (503, {}, "")])
 def test_a_log_that_is_rejected_or_unavailable_is_an_error(response: Response) -> None:
     with serving(response) as (cluster, _), pytest.raises(StatusError):
-        list(cluster.logs("a"))
+        list(cluster.task_logs("a"))
 
 
 @pytest.mark.parametrize("codes", [[200], [404, 200], [403, 403]])

@@ -13,11 +13,11 @@ from typing import Any
 
 import pytest
 
-from kruntimes import KruntimesError, StatusError, UnreachableError, connect, connect_async
+from kruntimes import KruntimesError, StatusError, TransportError, connect, connect_async
 
 Response = tuple[int, dict[str, str], str]
 Client = Callable[..., Any]
-"""Calls a method of a new client: `client(url, "run", "bash")`."""
+"""Calls a method of a new client: `client(url, "run_task", "bash")`."""
 
 HANG_UP: Response = (0, {}, "")
 FAILURES = [(429, {}, ""), (504, {}, "<html>"), HANG_UP, (200, {"content-length": "99"}, '{"na')]
@@ -77,7 +77,7 @@ def task(phase: str, **fields: object) -> Response:
 @pytest.mark.parametrize("failure", FAILURES)
 def test_a_task_is_submitted_with_the_same_key_and_polled_again(client: Client, failure: Response) -> None:
     with serving(failure, task("Pending"), failure, task("Succeeded")) as (url, seen, keys):
-        assert client(url, "run", "bash").succeeded
+        assert client(url, "run_task", "bash").succeeded
     assert (seen, len(keys)) == (["POST /tasks", "POST /tasks", "GET /tasks/a?wait=10s", "GET /tasks/a"], 1)
 
 
@@ -90,21 +90,21 @@ def test_a_session_is_opened_with_the_same_key(client: Client) -> None:
 @pytest.mark.parametrize("failure", FAILURES)
 def test_a_function_call_is_never_repeated(client: Client, failure: Response) -> None:
     with serving(failure, task("Succeeded")) as (url, seen, _), pytest.raises(KruntimesError):
-        client(url, "call", "f")
+        client(url, "call_function", "f")
     assert seen == ["POST /functions/f/call"]
 
 
 @pytest.mark.parametrize(("failure", "timeout"), [((403, {}, ""), 120), ((503, {}, ""), 0), ((429, {"retry-after": "121"}, ""), 120)])
 def test_a_lasting_error_or_a_pause_beyond_the_timeout_is_raised(client: Client, failure: Response, timeout: int) -> None:
     with serving(failure, task("Succeeded")) as (url, _, _), pytest.raises(StatusError, match=str(failure[0])):
-        client(url, "task", "a", retry_timeout=timeout)
+        client(url, "get_task", "a", retry_timeout_seconds=timeout)
 
 
 def test_a_gateway_that_was_never_reached_is_an_error(client: Client) -> None:
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
-        with pytest.raises(UnreachableError):
-            client(f"http://127.0.0.1:{closed.getsockname()[1]}", "task", "a", retry_timeout=0.5)
+        with pytest.raises(TransportError):
+            client(f"http://127.0.0.1:{closed.getsockname()[1]}", "get_task", "a", retry_timeout_seconds=0.5)
 
 
 @pytest.mark.parametrize("headers", [{"etag": f'W/"{DIGEST}"'}, {"etag": f'"{DIGEST}-gzip"'}, {}])
@@ -113,16 +113,16 @@ def test_a_download_is_retried_and_verified_whatever_became_of_its_etag(
 ) -> None:
     stored = task("Succeeded", artifacts=[{"name": "f", "type": "File", "sizeBytes": 5, "digest": DIGEST}])
     with serving((200, {"content-length": "99"}, "broken off"), (200, headers, "whole"), stored) as (url, _, _):
-        client(url, "download", "a", "f", tmp_path / "f")
+        client(url, "download_task_artifact", "a", "f", tmp_path / "f")
     with serving((200, headers, "wrong"), stored) as (url, _, _), pytest.raises(KruntimesError, match="does not match its digest"):
-        client(url, "download", "a", "f", tmp_path / "f")
+        client(url, "download_task_artifact", "a", "f", tmp_path / "f")
     assert [file.read_text() for file in tmp_path.iterdir()] == ["whole"]
 
 
 def test_a_download_resumes_for_as_long_as_it_makes_progress(client: Client, tmp_path: Path) -> None:
     broken = {"content-length": "99"}
     with serving((200, broken, "wh"), (206, broken, "ol"), (206, {"etag": f'"{DIGEST}"'}, "e")) as (url, _, _):
-        client(url, "download", "a", "f", tmp_path / "f", retry_timeout=0)
+        client(url, "download_task_artifact", "a", "f", tmp_path / "f", retry_timeout_seconds=0)
     assert (tmp_path / "f").read_text() == "whole"
 
 

@@ -126,7 +126,7 @@ def test_cancelling_run_cancels_the_task_but_cancelling_a_wait_does_not(one: End
 
 
 @pytest.mark.parametrize(
-    "call", ["kruntimes.connect().run('bash', 'sleep 600', key=KEY)", "asyncio.run(kruntimes.connect_async().run('bash', 'sleep 600', key=KEY))"]
+    "call", ["kruntimes.connect().run_task('bash', 'sleep 600', key=KEY)", "asyncio.run(kruntimes.connect_async().run_task('bash', 'sleep 600', key=KEY))"]
 )
 def test_ctrl_c_cancels_the_task(call: str) -> None:
     key = uuid4().hex

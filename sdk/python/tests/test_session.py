@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from kruntimes import (
     CommandResult,
-    OperationError,
+    OperationFailedError,
     Session,
     SessionEndedError,
     SessionOpenTimeoutError,
@@ -30,7 +30,7 @@ def session() -> Iterator[Session]:
 
 def test_commands_and_files(session: Session) -> None:
     assert session.exec("echo $WHO $A; echo no >&2; exit 3", env={"A": "b"}) == CommandResult(3, "you b\n", "no\n")
-    assert [session.exec("cat", input=text, timeout=60).stdout for text in ("", "short")] == ["", "short"]
+    assert [session.exec("cat", input=text, timeout_seconds=60).stdout for text in ("", "short")] == ["", "short"]
     for name, content in {"empty": b"", "large": os.urandom(3_000_000)}.items():
         session.write_file(f"deep/{name}", content)
         assert session.read_file(f"deep/{name}") == content
@@ -38,16 +38,16 @@ def test_commands_and_files(session: Session) -> None:
 
 
 def test_a_failed_operation_leaves_the_session_open(session: Session) -> None:
-    with pytest.raises(OperationError) as missing:
+    with pytest.raises(OperationFailedError) as missing:
         session.read_file("nothing")
-    with pytest.raises(OperationError) as timed_out:
-        session.exec("sleep 600", timeout=0.05)
+    with pytest.raises(OperationFailedError) as timed_out:
+        session.exec("sleep 600", timeout_seconds=0.05)
     assert (missing.value.reason, timed_out.value.reason, session.exec(["true"]).exit_code) == ("NotFound", "TimedOut", 0)
 
 
 def test_a_timeout_keeps_the_output_so_far(session: Session) -> None:
-    with pytest.raises(OperationError) as timed_out:
-        session.exec("echo before; echo warning >&2; sleep 600", timeout=3)
+    with pytest.raises(OperationFailedError) as timed_out:
+        session.exec("echo before; echo warning >&2; sleep 600", timeout_seconds=3)
     assert (timed_out.value.reason, timed_out.value.stdout, timed_out.value.stderr) == ("TimedOut", "before\n", "warning\n")
 
 
@@ -71,7 +71,7 @@ def test_a_path_object_works_and_a_wrong_argument_is_named(session: Session) -> 
 
 
 def test_an_oversized_command_fails_alone(session: Session) -> None:
-    with pytest.raises(OperationError) as large:
+    with pytest.raises(OperationFailedError) as large:
         session.exec("#" * 2_000_000)
     assert (large.value.reason, session.exec("true").exit_code) == ("Invalid", 0)
 
@@ -91,7 +91,7 @@ def test_a_command_runs_once_and_whole_over_broken_connections(
 
     monkeypatch.setattr(ClientConnection, "recv", breaking)
     text = "".join(f"{n}\n" for n in range(400_000))
-    assert session.exec("echo once >> count; cat", input=text, timeout=60).stdout == text
+    assert session.exec("echo once >> count; cat", input=text, timeout_seconds=60).stdout == text
     assert session.read_file("count") == b"once\n"
     assert len(counts) > 1
 
@@ -103,8 +103,8 @@ def test_asynchronous_commands_and_the_artifacts_of_a_closed_session(tmp_path: P
                 results = await asyncio.gather(*(session.exec(["echo", str(n)]) for n in range(3)))
                 assert [result.stdout for result in results] == ["0\n", "1\n", "2\n"]
                 await session.exec("echo kept > $KRUNTIME_ARTIFACTS_DIR/a")
-            assert (await cluster.wait(session.name)).succeeded
-            await cluster.download(session.name, "a", tmp_path / "a")
+            assert (await cluster.wait_for_task(session.name)).succeeded
+            await cluster.download_task_artifact(session.name, "a", tmp_path / "a")
             with pytest.raises(SessionEndedError):
                 await session.exec("true")
 
@@ -124,7 +124,7 @@ def test_a_session_on_a_full_runtime_reports_why_and_is_cancelled_when_its_creat
             for _ in range(100):
                 stack.enter_context(cluster.open_session("bash", on_waiting=interrupt))
         assert waiting[0].reason == "InsufficientCapacity"
-        assert cluster.wait(waiting[0].name).phase == "Cancelled"
+        assert cluster.wait_for_task(waiting[0].name).phase == "Cancelled"
         with pytest.raises(SessionOpenTimeoutError) as timed_out:
-            cluster.open_session("bash", open_timeout=0.01)
-        assert cluster.wait(str(timed_out.value).split()[1]).phase == "Cancelled"
+            cluster.open_session("bash", open_timeout_seconds=0.01)
+        assert cluster.wait_for_task(str(timed_out.value).split()[1]).phase == "Cancelled"

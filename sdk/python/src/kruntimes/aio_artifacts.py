@@ -16,7 +16,6 @@ from .aio_concurrency import sleep
 from .aio_readers import read_artifact
 from .aio_runs import get_run
 from .aio_transport import IDLE_TIMEOUT
-from .deprecation import deprecated
 from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, KruntimesError, StatusError, TransportError
 from .folders import open_replacement
 from .requests import Request, resource_path
@@ -33,11 +32,6 @@ class AsyncArtifactMethods(AsyncFeature):
         artifact, and `ArtifactDamagedError` if the digest does not match.
         """
         await download_artifact(self._api, name, artifact, path)
-
-    @deprecated("Use download_task_artifact.")
-    async def download(self, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
-        """An earlier name for `download_task_artifact`."""
-        await download_artifact(self._api, task, artifact, path)
 
 
 async def download_artifact(api: AsyncApi, task: str, artifact: str, path: Path) -> None:

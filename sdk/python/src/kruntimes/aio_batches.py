@@ -260,10 +260,7 @@ class AsyncBatchMethods(AsyncFeature):
             "completions": count,
             "items": None if lines is None else {"format": "JSON", **await _stored(lines, send)},
         }
-        if count == 0:
-            # Earlier releases of this SDK cannot read a Batch that has neither completions nor items.
-            fields["items"] = {"inline": ""}
-        elif files:
+        if files:
             fields["items"] = await _stored_files(files, send)
         return merged(fields, spec), files.annotations if files else {}
 

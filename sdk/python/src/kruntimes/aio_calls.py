@@ -10,7 +10,6 @@ import httpx
 from . import requests
 from .aio_api import AsyncFeature
 from .aio_responses import items_of, unframed
-from .deprecation import deprecated
 from .errors import FunctionAnswerError
 
 
@@ -40,19 +39,6 @@ class AsyncCallMethods(AsyncFeature):
         """
         async with self._api.stream(requests.call(self.namespace, name, value, content_type, id, accept)) as response:
             await _check(name, response)
-            async for item in items_of(unframed(response)):
-                yield item
-
-    @deprecated("Use call_function.")
-    async def call(self, function: str, value: Any = None, *, content_type: str | None = None) -> Any:
-        """An earlier form of `call_function`, which returns the handler's response whatever its status."""
-        async with self._api.stream(requests.call(self.namespace, function, value, content_type)) as response:
-            return await _value_of(response)
-
-    @deprecated("Use stream_function.")
-    async def stream(self, function: str, value: Any = None, *, content_type: str | None = None) -> AsyncIterator[Any]:
-        """An earlier form of `stream_function`, which yields the handler's response whatever its status."""
-        async with self._api.stream(requests.call(self.namespace, function, value, content_type)) as response:
             async for item in items_of(unframed(response)):
                 yield item
 

@@ -9,7 +9,7 @@ from typing import TypeVar, cast
 from .aio_api import AsyncApi, AsyncFeature
 from .aio_concurrency import sleep, to_thread
 from .aio_uploads import upload_sender
-from .arguments import duration_of, either, seconds
+from .arguments import duration_of, seconds
 from .code import read_code, settings_of
 from .errors import StatusError
 from .functions import ApiServerFunctions, Functions, GatewayFunctions, Steps, scaling_of
@@ -42,8 +42,6 @@ class AsyncFunctionMethods(AsyncFeature):
         min_replicas: int | None = None,
         max_replicas: int | None = None,
         timeout_seconds: float | None = None,
-        call_timeout: str | None = None,
-        timeout: float | None = None,
     ) -> Function:
         """Deploys a file, a folder or the URL of a Git repository, and waits until the new code receives all calls.
 
@@ -57,10 +55,10 @@ class AsyncFunctionMethods(AsyncFeature):
         fields that have no argument, and the variables that read a Secret or a ConfigMap, unless `remove_env` names them.
 
         Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout_seconds`. The previous
-        revision then keeps serving. `timeout` and `call_timeout` (a duration such as `"2m"`) are earlier forms of the timeouts.
+        revision then keeps serving.
         """
-        timeout = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
-        _, call_timeout = either("call_timeout_seconds", duration_of("call_timeout_seconds", call_timeout_seconds), call_timeout=call_timeout)
+        timeout = seconds("timeout_seconds", timeout_seconds)
+        call_timeout = duration_of("call_timeout_seconds", call_timeout_seconds)
         check_removed(remove_env, env or {})
         scaling = scaling_of(replicas, min_replicas, max_replicas)
         code = await to_thread(read_code, source, handler, runtime, ref, git_secret)
@@ -85,7 +83,6 @@ class AsyncFunctionMethods(AsyncFeature):
         min_replicas: int | None = None,
         max_replicas: int | None = None,
         timeout_seconds: float | None = None,
-        timeout: float | None = None,
     ) -> Function:
         """Sets a fixed number of `replicas` or a range for autoscaling, and waits until the replicas are ready.
 
@@ -93,17 +90,17 @@ class AsyncFunctionMethods(AsyncFeature):
         `FunctionNotReadyError` if the replicas fail, or after `timeout_seconds`.
         """
         scaling = scaling_of(replicas, min_replicas, max_replicas)
-        return await perform(self._api, self._functions.scale(name, scaling, seconds("timeout_seconds", timeout_seconds, timeout=timeout)))
+        return await perform(self._api, self._functions.scale(name, scaling, seconds("timeout_seconds", timeout_seconds)))
 
     async def rollback_function(
-        self, name: str, *, revision: int | None = None, timeout_seconds: float | None = None, timeout: float | None = None
+        self, name: str, *, revision: int | None = None, timeout_seconds: float | None = None
     ) -> Function:
         """Deploys an earlier revision again, and waits until it receives all calls.
 
         The default is the newest earlier revision that was deployed successfully. Raises `FunctionNotReadyError` if
         that revision can no longer be loaded, or after `timeout_seconds`.
         """
-        timeout = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
+        timeout = seconds("timeout_seconds", timeout_seconds)
         return await perform(self._api, self._functions.rollback(name, revision, timeout))
 
     async def delete_function(self, name: str) -> None:

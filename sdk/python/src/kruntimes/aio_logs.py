@@ -14,8 +14,7 @@ from .aio_concurrency import sleep
 from .aio_functions import perform
 from .aio_responses import lines_of
 from .aio_transport import IDLE_TIMEOUT
-from .deprecation import deprecated
-from .errors import KruntimesError, NoAgentError, NoClusterError, StatusError
+from .errors import KruntimesError, NoAgentError, NoClusterError
 from .functions import ApiServerFunctions
 from .models import LogLine
 from .retries import is_retryable
@@ -50,21 +49,6 @@ class AsyncLogMethods(AsyncFeature):
                 return
             await sleep(0.5)
             lines = await perform(self._api, functions.read_logs(name, cursors))
-
-    @deprecated("Use task_logs.")
-    async def logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
-        """An earlier form of `task_logs` and `function_logs`, which accepts the name of either."""
-        has_started = False
-        try:
-            async for line in run_logs(self._api, name, follow):
-                has_started = True
-                yield line
-            return
-        except StatusError as error:
-            if has_started or error.code != 404:
-                raise
-        async for line in self.function_logs(name, follow=follow):
-            yield line
 
 
 def require_logs(api: AsyncApi) -> None:

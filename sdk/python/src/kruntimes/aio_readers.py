@@ -134,7 +134,7 @@ async def _readers(api: AsyncApi, ref: Object, skip_sandboxed: bool) -> list[Obj
 
 
 async def _start_reader(api: AsyncApi, runtime: str, problem: str) -> None:
-    # The run-extension-api can be disabled or down, and the server or the user's role can be from an earlier release.
+    # The run-extension-api can be disabled or down, and the user's role may not allow this request.
     with suppress(StatusError):
         await api.json(Request("GET", resource_path(api.namespace, "runtimes", runtime, "reader", group="results.kruntimes.io/v1alpha1")))
         return

@@ -14,7 +14,7 @@ from .aio_runs import abandon_run, create_run, follow_run
 from .aio_session import AsyncSession
 from .aio_snapshots import resume_run
 from .aio_timeout import get_session_run
-from .arguments import checked_name, duration_of, either, seconds
+from .arguments import checked_name, duration_of, seconds
 from .errors import StatusError
 from .lifecycle import UNFINISHED, is_session, require_open, session_info_of
 from .models import SessionInfo, Task
@@ -24,7 +24,7 @@ from .settings import Amounts, Variables, with_resources
 
 
 class _Default(int):
-    """Marks a default value, because None means that there is no limit."""
+    """Marks a default value, which `spec` can override. None means that there is no limit."""
 
 
 class _AsyncJoinedSession(AsyncSession):
@@ -54,9 +54,6 @@ class AsyncSessionMethods(AsyncFeature):
         requests: Amounts | None = None,
         limits: Amounts | None = None,
         spec: Mapping[str, Any] | None = None,
-        idle_timeout: int | None = _Default(3600),
-        isolated: bool = False,
-        open_timeout: float | None = None,
     ) -> AsyncSession:
         """Opens a session, which is a sandbox for commands and files, and waits until it is ready.
 
@@ -72,16 +69,11 @@ class AsyncSessionMethods(AsyncFeature):
         has to wait, `on_waiting` is called for each new `reason`; the default logs a warning.
 
         Raises `SessionOpenTimeoutError` after `open_timeout_seconds`, and `SessionEndedError` if the session fails to
-        open. An error or an interrupt while you wait cancels the session. `idle_timeout`, `isolated` and
-        `open_timeout` are older names.
+        open. An error or an interrupt while you wait cancels the session.
         """
-        if not isinstance(idle_timeout, _Default):
-            if not isinstance(idle_timeout_seconds, _Default):
-                raise TypeError("pass either idle_timeout_seconds or idle_timeout, but not both")
-            idle_timeout_seconds = idle_timeout
         fields = {
             "runtime": runtime,
-            "isolation": either("isolation", isolation, isolated="Pod" if isolated else None)[1],
+            "isolation": isolation,
             "timeout": duration_of("timeout_seconds", timeout_seconds),
         }
         settings = {
@@ -94,7 +86,7 @@ class AsyncSessionMethods(AsyncFeature):
         if isinstance(idle_timeout_seconds, _Default) and "idleTimeoutSeconds" in (spec or {}).get("mode", {}).get("session", {}):
             del settings["idleTimeoutSeconds"]
         wanted = session_spec(with_resources(spec, requests, limits), env or {}, fields, settings)
-        timeout = seconds("open_timeout_seconds", open_timeout_seconds, open_timeout=open_timeout)
+        timeout = seconds("open_timeout_seconds", open_timeout_seconds)
         opening = Opening(timeout, on_waiting, is_new=True)
         key, created = uuid.uuid4().hex, None
         try:

@@ -12,7 +12,6 @@ from .aio_concurrency import uninterrupted
 from .aio_objects import list_all
 from .aio_runs import abandon_run, cancel_run, create_run, follow_run, get_run
 from .arguments import duration_of, seconds
-from .deprecation import deprecated
 from .errors import TaskFailedError, WaitTimeoutError
 from .models import Task
 from .runs import digest_of, name_for_key, task_of_run, task_spec
@@ -46,7 +45,19 @@ class AsyncTaskMethods(AsyncFeature):
         Ctrl-C, cancels the task.
         """
         whole = _spec(runtime, script, args, env, timeout_seconds, isolation, with_resources(spec, requests, limits))
-        return await self._run_task(whole, key, check, name, labels, annotations)
+        key, task = key or uuid.uuid4().hex, None
+        try:
+            task = await create_run(self._api, "task", whole, key, name, labels, annotations)
+            task = await self.wait_for_task(task.name)
+        except BaseException as error:
+            if not isinstance(error, Exception):
+                # Until the server has responded, a name that the caller chose may belong to somebody else's task.
+                digest = digest_of([whole, key]) if task is None and name is not None else None
+                await uninterrupted(abandon_run, self._api, name or name_for_key("task", key), task is None, digest)
+            raise
+        if check and not task.succeeded:
+            raise TaskFailedError(task)
+        return task
 
     async def submit_task(
         self,
@@ -108,72 +119,6 @@ class AsyncTaskMethods(AsyncFeature):
     async def cancel_task(self, name: str, *, message: str | None = None) -> Task:
         """Requests cancellation of a task, without waiting for it to stop. This has no effect on a finished task."""
         return await cancel_run(self._api, name, message)
-
-    @deprecated("Use run_task.")
-    async def run(
-        self,
-        runtime: str,
-        script: str | None = None,
-        *,
-        args: Sequence[str] = (),
-        env: Mapping[str, str] | Variables | None = None,
-        timeout: str | None = None,
-        key: str | None = None,
-    ) -> Task:
-        """An earlier form of `run_task` with `check=True`. `timeout` is a duration such as `"5m"`."""
-        return await self._run_task(task_spec(runtime, script, args, env, timeout), key, True)
-
-    @deprecated("Use submit_task.")
-    async def submit(
-        self,
-        runtime: str,
-        script: str | None = None,
-        *,
-        args: Sequence[str] = (),
-        env: Mapping[str, str] | Variables | None = None,
-        timeout: str | None = None,
-        key: str | None = None,
-    ) -> Task:
-        """An earlier form of `submit_task`. `timeout` is a duration such as `"5m"`."""
-        return await create_run(self._api, "task", task_spec(runtime, script, args, env, timeout), key or uuid.uuid4().hex)
-
-    @deprecated("Use get_task.")
-    async def task(self, name: str) -> Task:
-        """An earlier name for `get_task`."""
-        return await self.get_task(name)
-
-    @deprecated("Use wait_for_task.")
-    async def wait(self, name: str) -> Task:
-        """An earlier name for `wait_for_task`."""
-        return await self.wait_for_task(name)
-
-    @deprecated("Use cancel_task.")
-    async def cancel(self, name: str) -> Task:
-        """An earlier name for `cancel_task`."""
-        return await self.cancel_task(name)
-
-    async def _run_task(
-        self,
-        spec: Mapping[str, Any],
-        key: str | None,
-        check: bool,
-        name: str | None = None,
-        labels: Mapping[str, str] | None = None,
-        annotations: Mapping[str, str] | None = None,
-    ) -> Task:
-        key, task = key or uuid.uuid4().hex, None
-        try:
-            task = await create_run(self._api, "task", spec, key, name, labels, annotations)
-            task = await self.wait_for_task(task.name)
-        except BaseException as error:
-            if not isinstance(error, Exception):
-                # Until the server has responded, a name that the caller chose may belong to somebody else's task.
-                digest = digest_of([spec, key]) if task is None and name is not None else None
-                await uninterrupted(abandon_run, self._api, name or name_for_key("task", key), task is None, digest)
-            raise
-        if check and not task.succeeded:
-            raise TaskFailedError(task)
-        return task
 
 
 def _spec(

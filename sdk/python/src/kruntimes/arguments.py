@@ -4,9 +4,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
 def checked_env(env: Mapping[str, str]) -> dict[str, str]:
@@ -27,15 +24,8 @@ def checked_name(argument: str, value: str, attribute: str = "name") -> str:
     return value
 
 
-def duration(timeout: str) -> str:
-    if not isinstance(timeout, str):
-        raise TypeError(f'timeout is {timeout!r}, but it must be a duration string, such as "30s" or "5m"')
-    return timeout
-
-
-def seconds(name: str, value: float | None, **older: float | None) -> float | None:
-    """Checks a duration. `older` is the same argument under its earlier name: `seconds("timeout_seconds", new, timeout=old)`."""
-    name, value = either(name, value, **older)
+def seconds(name: str, value: float | None) -> float | None:
+    """Checks a duration."""
     if value is None:
         return None
     if isinstance(value, bool) or not isinstance(value, (int, float)):
@@ -54,11 +44,3 @@ def duration_of(name: str, value: float | None) -> str | None:
         raise ValueError(f"{name} must be finite; omit it to use the default")
     millis = math.ceil(round(checked * 1000, 3))
     return f"{millis}ms" if millis % 1000 else f"{millis // 1000}s"
-
-
-def either(name: str, value: T | None, **older: T | None) -> tuple[str, T | None]:
-    """Returns the name and the value of the argument that was passed."""
-    provided = [(each, found) for each, found in {name: value, **older}.items() if found is not None]
-    if len(provided) > 1:
-        raise TypeError(f"pass either {provided[0][0]} or {provided[1][0]}, but not both")
-    return provided[0] if provided else (name, None)

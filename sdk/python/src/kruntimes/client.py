@@ -67,7 +67,6 @@ def connect(
     kubeconfig: str | os.PathLike[str] | None = None,
     context: str | None = None,
     retry_timeout_seconds: float | None = None,
-    retry_timeout: float | None = None,
 ) -> Cluster:
     """Returns a client for a cluster.
 
@@ -79,9 +78,9 @@ def connect(
     of a CA certificate in `ca`. These default to `KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN` and `KRUNTIMES_CA`.
 
     Requests other than function calls are retried after a 429, a 5xx or a broken connection, for `retry_timeout_seconds`
-    (default: 120; earlier name: `retry_timeout`). Raises `NoClusterError` if no cluster is configured, or if the API
+    (default: 120). Raises `NoClusterError` if no cluster is configured, or if the API
     server cannot be reached or rejects your credentials.
     """
-    timeout = seconds("retry_timeout_seconds", retry_timeout_seconds, retry_timeout=retry_timeout)
+    timeout = seconds("retry_timeout_seconds", retry_timeout_seconds)
     target = endpoints.find(gateway, token, ca, namespace, kubeconfig, context)
     return Cluster(target, RETRY_TIMEOUT if timeout is None else timeout)

@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from .arguments import duration
 from .errors import FunctionCodeError
 from .settings import Variables, env_of
 from .source import PackedFolder, pack_folder, warn_about_left_out
@@ -62,7 +61,7 @@ def settings_of(
     if parallelism is not None:
         function["parallelism"] = parallelism
     if call_timeout is not None:
-        function["callTimeout"] = duration(call_timeout)
+        function["callTimeout"] = call_timeout
     spec: dict[str, Any] = {"runtime": code.runtime, "mode": {"function": function}}
     if env:
         spec["env"] = env_of(env)

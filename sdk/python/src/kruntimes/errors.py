@@ -25,10 +25,6 @@ class TransportError(KruntimesError):
     """The server did not respond. You can safely submit a task again with the same idempotency key."""
 
 
-UnreachableError = TransportError
-"""A deprecated name for `TransportError`."""
-
-
 class WaitTimeoutError(KruntimesError, TimeoutError):
     """The timeout of a wait has passed. The task or WorkflowRun continues."""
 
@@ -36,16 +32,14 @@ class WaitTimeoutError(KruntimesError, TimeoutError):
 class StatusError(KruntimesError):
     """The server rejected the request. Check `code` and `reason` instead of parsing the message."""
 
-    def __init__(self, code: int, reason: str, message: str, retry_after: float | None = None) -> None:
+    def __init__(self, code: int, reason: str, message: str, retry_after_seconds: float | None = None) -> None:
         super().__init__(message)
         self.code = code
         """The HTTP status code."""
         self.reason = reason
         """A machine-readable reason, such as `NotFound`."""
-        self.retry_after_seconds: float | None = retry_after
+        self.retry_after_seconds: float | None = retry_after_seconds
         """The number of seconds to wait before you retry, if the server specified one."""
-        self.retry_after = retry_after
-        """A deprecated name for `retry_after_seconds`."""
 
 
 class NoAgentError(StatusError):
@@ -55,8 +49,8 @@ class NoAgentError(StatusError):
 class CallError(StatusError):
     """A function call failed, for example because the handler raised an error, timed out or crashed."""
 
-    def __init__(self, code: int, reason: str, message: str, trace: str | None, retry_after: float | None) -> None:
-        super().__init__(code, reason, message, retry_after)
+    def __init__(self, code: int, reason: str, message: str, trace: str | None, retry_after_seconds: float | None) -> None:
+        super().__init__(code, reason, message, retry_after_seconds)
         self.trace = trace
         """The stack trace of the handler, if there is one."""
 
@@ -138,10 +132,6 @@ class OperationFailedError(_SessionError):
         super().__init__(message)
         self.reason = reason
         """A machine-readable reason, such as `TimedOut`."""
-
-
-OperationError = OperationFailedError
-"""Another name for `OperationFailedError`."""
 
 
 ARTIFACT_NOT_READABLE = "ArtifactNotReadable"

@@ -6,7 +6,7 @@ import json
 import struct
 from collections.abc import Iterator
 
-from .errors import UnreachableError, error_of
+from .errors import TransportError, error_of
 
 HEADER = "kruntimes-framing"
 VERSION = "1"
@@ -39,4 +39,4 @@ class FrameReader:
 
     def end(self) -> None:
         if not self._has_ended:
-            raise UnreachableError("the response of the function ended before it was complete")
+            raise TransportError("the response of the function ended before it was complete")

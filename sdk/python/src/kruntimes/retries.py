@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import uniform
 from time import monotonic
 
-from .errors import StatusError, UnreachableError
+from .errors import StatusError, TransportError
 
 RETRY_TIMEOUT = 120.0
 """The default number of seconds to keep trying after the first failure."""
@@ -18,7 +18,7 @@ def is_retryable(error: Exception) -> bool:
     """Whether the same request may succeed later."""
     if isinstance(error, StatusError):
         return error.code == 429 or error.code >= 500
-    return isinstance(error, UnreachableError)
+    return isinstance(error, TransportError)
 
 
 class Backoff:
@@ -33,7 +33,7 @@ class Backoff:
         now = monotonic()
         if self._first_failed_at is None:
             self._first_failed_at = now
-        retry_after = error.retry_after if isinstance(error, StatusError) else None
+        retry_after = error.retry_after_seconds if isinstance(error, StatusError) else None
         pause = (retry_after or 0) + self._pause * uniform(0.5, 1.5)
         self._pause = min(2 * self._pause, LONGEST_PAUSE)
         return pause if is_retryable(error) and now + pause <= self._first_failed_at + timeout else None

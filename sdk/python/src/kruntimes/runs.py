@@ -8,7 +8,6 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
-from .arguments import duration
 from .errors import StatusError
 from .models import Task
 from .settings import Variables, env_of
@@ -64,7 +63,7 @@ def task_spec(
         "runtime": runtime,
         "source": None if script is None else {"inline": script},
         "env": env_of(env) or None,
-        "timeout": None if timeout is None else duration(timeout),
+        "timeout": timeout,
         "isolation": isolation,
     }
     for field, value in fields.items():

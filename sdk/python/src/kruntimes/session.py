@@ -46,7 +46,7 @@ class Session(
 
     def close(self) -> None:
         """Ends the session. This client's commands are cancelled, other clients' commands finish, and then the session
-        stores its artifacts. To wait for them, call `cluster.wait(session.name)`.
+        stores its artifacts. To wait for them, call `cluster.wait_for_task(session.name)`.
         """
         self._connection.cancel_all()
         try:

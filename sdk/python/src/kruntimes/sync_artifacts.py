@@ -17,7 +17,6 @@ from .sync_concurrency import sleep
 from .sync_readers import read_artifact
 from .sync_runs import get_run
 from .sync_transport import IDLE_TIMEOUT
-from .deprecation import deprecated
 from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, KruntimesError, StatusError, TransportError
 from .folders import open_replacement
 from .requests import Request, resource_path
@@ -34,11 +33,6 @@ class ArtifactMethods(Feature):
         artifact, and `ArtifactDamagedError` if the digest does not match.
         """
         download_artifact(self._api, name, artifact, path)
-
-    @deprecated("Use download_task_artifact.")
-    def download(self, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
-        """An earlier name for `download_task_artifact`."""
-        download_artifact(self._api, task, artifact, path)
 
 
 def download_artifact(api: Api, task: str, artifact: str, path: Path) -> None:

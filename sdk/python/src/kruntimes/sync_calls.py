@@ -11,7 +11,6 @@ import httpx
 from . import requests
 from .sync_api import Feature
 from .sync_responses import items_of, unframed
-from .deprecation import deprecated
 from .errors import FunctionAnswerError
 
 
@@ -41,19 +40,6 @@ class CallMethods(Feature):
         """
         with self._api.stream(requests.call(self.namespace, name, value, content_type, id, accept)) as response:
             _check(name, response)
-            for item in items_of(unframed(response)):
-                yield item
-
-    @deprecated("Use call_function.")
-    def call(self, function: str, value: Any = None, *, content_type: str | None = None) -> Any:
-        """An earlier form of `call_function`, which returns the handler's response whatever its status."""
-        with self._api.stream(requests.call(self.namespace, function, value, content_type)) as response:
-            return _value_of(response)
-
-    @deprecated("Use stream_function.")
-    def stream(self, function: str, value: Any = None, *, content_type: str | None = None) -> Iterator[Any]:
-        """An earlier form of `stream_function`, which yields the handler's response whatever its status."""
-        with self._api.stream(requests.call(self.namespace, function, value, content_type)) as response:
             for item in items_of(unframed(response)):
                 yield item
 

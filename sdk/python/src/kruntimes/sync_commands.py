@@ -7,7 +7,7 @@ from collections.abc import Generator, Mapping, Sequence
 
 from .sync_concurrency import Worker
 from .sync_connection import Operation, SessionFeature
-from .arguments import either, seconds
+from .arguments import seconds
 from .commands import TerminalSize, checked_size, command_of, exit_of
 from .content import Content
 from .errors import OperationFailedError, SessionEndedError
@@ -79,8 +79,6 @@ class CommandMethods(SessionFeature):
         timeout_seconds: float | None = None,
         id: str | None = None,
         shell: str | None = None,
-        timeout: float | None = None,
-        key: str | None = None,
     ) -> CommandResult:
         """Runs an argument list or a command string, and waits for it to exit. A non-zero exit code is not an error.
 
@@ -90,10 +88,9 @@ class CommandMethods(SessionFeature):
         once. After a pause or a move to another Pod, a command whose result you have received can run again.
 
         After `timeout_seconds`, including the time in the queue, this method raises `OperationFailedError` with the
-        output so far in `stdout` and `stderr`. `timeout` and `key` are older names for `timeout_seconds` and `id`.
+        output so far in `stdout` and `stderr`.
         """
-        _, id = either("id", id, key=key or None)
-        limit = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
+        limit = seconds("timeout_seconds", timeout_seconds)
         request = command_of(command, shell, env, limit, directory=directory, input=input is not None)
         output = {"stdout": bytearray(), "stderr": bytearray()}
 

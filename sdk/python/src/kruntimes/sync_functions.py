@@ -10,7 +10,7 @@ from typing import TypeVar, cast
 from .sync_api import Api, Feature
 from .sync_concurrency import sleep, to_thread
 from .sync_uploads import upload_sender
-from .arguments import duration_of, either, seconds
+from .arguments import duration_of, seconds
 from .code import read_code, settings_of
 from .errors import StatusError
 from .functions import ApiServerFunctions, Functions, GatewayFunctions, Steps, scaling_of
@@ -43,8 +43,6 @@ class FunctionMethods(Feature):
         min_replicas: int | None = None,
         max_replicas: int | None = None,
         timeout_seconds: float | None = None,
-        call_timeout: str | None = None,
-        timeout: float | None = None,
     ) -> Function:
         """Deploys a file, a folder or the URL of a Git repository, and waits until the new code receives all calls.
 
@@ -58,10 +56,10 @@ class FunctionMethods(Feature):
         fields that have no argument, and the variables that read a Secret or a ConfigMap, unless `remove_env` names them.
 
         Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout_seconds`. The previous
-        revision then keeps serving. `timeout` and `call_timeout` (a duration such as `"2m"`) are earlier forms of the timeouts.
+        revision then keeps serving.
         """
-        timeout = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
-        _, call_timeout = either("call_timeout_seconds", duration_of("call_timeout_seconds", call_timeout_seconds), call_timeout=call_timeout)
+        timeout = seconds("timeout_seconds", timeout_seconds)
+        call_timeout = duration_of("call_timeout_seconds", call_timeout_seconds)
         check_removed(remove_env, env or {})
         scaling = scaling_of(replicas, min_replicas, max_replicas)
         code = to_thread(read_code, source, handler, runtime, ref, git_secret)
@@ -86,7 +84,6 @@ class FunctionMethods(Feature):
         min_replicas: int | None = None,
         max_replicas: int | None = None,
         timeout_seconds: float | None = None,
-        timeout: float | None = None,
     ) -> Function:
         """Sets a fixed number of `replicas` or a range for autoscaling, and waits until the replicas are ready.
 
@@ -94,17 +91,17 @@ class FunctionMethods(Feature):
         `FunctionNotReadyError` if the replicas fail, or after `timeout_seconds`.
         """
         scaling = scaling_of(replicas, min_replicas, max_replicas)
-        return perform(self._api, self._functions.scale(name, scaling, seconds("timeout_seconds", timeout_seconds, timeout=timeout)))
+        return perform(self._api, self._functions.scale(name, scaling, seconds("timeout_seconds", timeout_seconds)))
 
     def rollback_function(
-        self, name: str, *, revision: int | None = None, timeout_seconds: float | None = None, timeout: float | None = None
+        self, name: str, *, revision: int | None = None, timeout_seconds: float | None = None
     ) -> Function:
         """Deploys an earlier revision again, and waits until it receives all calls.
 
         The default is the newest earlier revision that was deployed successfully. Raises `FunctionNotReadyError` if
         that revision can no longer be loaded, or after `timeout_seconds`.
         """
-        timeout = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
+        timeout = seconds("timeout_seconds", timeout_seconds)
         return perform(self._api, self._functions.rollback(name, revision, timeout))
 
     def delete_function(self, name: str) -> None:

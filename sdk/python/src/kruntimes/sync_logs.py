@@ -15,8 +15,7 @@ from .sync_concurrency import sleep
 from .sync_functions import perform
 from .sync_responses import lines_of
 from .sync_transport import IDLE_TIMEOUT
-from .deprecation import deprecated
-from .errors import KruntimesError, NoAgentError, NoClusterError, StatusError
+from .errors import KruntimesError, NoAgentError, NoClusterError
 from .functions import ApiServerFunctions
 from .models import LogLine
 from .retries import is_retryable
@@ -51,21 +50,6 @@ class LogMethods(Feature):
                 return
             sleep(0.5)
             lines = perform(self._api, functions.read_logs(name, cursors))
-
-    @deprecated("Use task_logs.")
-    def logs(self, name: str, *, follow: bool = True) -> Iterator[LogLine]:
-        """An earlier form of `task_logs` and `function_logs`, which accepts the name of either."""
-        has_started = False
-        try:
-            for line in run_logs(self._api, name, follow):
-                has_started = True
-                yield line
-            return
-        except StatusError as error:
-            if has_started or error.code != 404:
-                raise
-        for line in self.function_logs(name, follow=follow):
-            yield line
 
 
 def require_logs(api: Api) -> None:

@@ -78,10 +78,6 @@ def follow_run(api: Api, mode: Mode, name: str, timeout: float | None = None) ->
                     yield task_of_run(run)
         except TimeoutError:
             return
-        except StatusError as error:
-            # An older gateway does not serve watches. A poll also reports if the Run is missing.
-            if api.uses_api_server or error.code != 404:
-                raise
     # A poll does not end when a reason for waiting appears, so polls are short until a session has a reason.
     max_wait, poll = 1 if mode == "session" else LONGEST_POLL, object()
     api.polls.add(poll)

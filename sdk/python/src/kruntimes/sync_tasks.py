@@ -13,7 +13,6 @@ from .sync_concurrency import uninterrupted
 from .sync_objects import list_all
 from .sync_runs import abandon_run, cancel_run, create_run, follow_run, get_run
 from .arguments import duration_of, seconds
-from .deprecation import deprecated
 from .errors import TaskFailedError, WaitTimeoutError
 from .models import Task
 from .runs import digest_of, name_for_key, task_of_run, task_spec
@@ -47,7 +46,19 @@ class TaskMethods(Feature):
         Ctrl-C, cancels the task.
         """
         whole = _spec(runtime, script, args, env, timeout_seconds, isolation, with_resources(spec, requests, limits))
-        return self._run_task(whole, key, check, name, labels, annotations)
+        key, task = key or uuid.uuid4().hex, None
+        try:
+            task = create_run(self._api, "task", whole, key, name, labels, annotations)
+            task = self.wait_for_task(task.name)
+        except BaseException as error:
+            if not isinstance(error, Exception):
+                # Until the server has responded, a name that the caller chose may belong to somebody else's task.
+                digest = digest_of([whole, key]) if task is None and name is not None else None
+                uninterrupted(abandon_run, self._api, name or name_for_key("task", key), task is None, digest)
+            raise
+        if check and not task.succeeded:
+            raise TaskFailedError(task)
+        return task
 
     def submit_task(
         self,
@@ -109,72 +120,6 @@ class TaskMethods(Feature):
     def cancel_task(self, name: str, *, message: str | None = None) -> Task:
         """Requests cancellation of a task, without waiting for it to stop. This has no effect on a finished task."""
         return cancel_run(self._api, name, message)
-
-    @deprecated("Use run_task.")
-    def run(
-        self,
-        runtime: str,
-        script: str | None = None,
-        *,
-        args: Sequence[str] = (),
-        env: Mapping[str, str] | Variables | None = None,
-        timeout: str | None = None,
-        key: str | None = None,
-    ) -> Task:
-        """An earlier form of `run_task` with `check=True`. `timeout` is a duration such as `"5m"`."""
-        return self._run_task(task_spec(runtime, script, args, env, timeout), key, True)
-
-    @deprecated("Use submit_task.")
-    def submit(
-        self,
-        runtime: str,
-        script: str | None = None,
-        *,
-        args: Sequence[str] = (),
-        env: Mapping[str, str] | Variables | None = None,
-        timeout: str | None = None,
-        key: str | None = None,
-    ) -> Task:
-        """An earlier form of `submit_task`. `timeout` is a duration such as `"5m"`."""
-        return create_run(self._api, "task", task_spec(runtime, script, args, env, timeout), key or uuid.uuid4().hex)
-
-    @deprecated("Use get_task.")
-    def task(self, name: str) -> Task:
-        """An earlier name for `get_task`."""
-        return self.get_task(name)
-
-    @deprecated("Use wait_for_task.")
-    def wait(self, name: str) -> Task:
-        """An earlier name for `wait_for_task`."""
-        return self.wait_for_task(name)
-
-    @deprecated("Use cancel_task.")
-    def cancel(self, name: str) -> Task:
-        """An earlier name for `cancel_task`."""
-        return self.cancel_task(name)
-
-    def _run_task(
-        self,
-        spec: Mapping[str, Any],
-        key: str | None,
-        check: bool,
-        name: str | None = None,
-        labels: Mapping[str, str] | None = None,
-        annotations: Mapping[str, str] | None = None,
-    ) -> Task:
-        key, task = key or uuid.uuid4().hex, None
-        try:
-            task = create_run(self._api, "task", spec, key, name, labels, annotations)
-            task = self.wait_for_task(task.name)
-        except BaseException as error:
-            if not isinstance(error, Exception):
-                # Until the server has responded, a name that the caller chose may belong to somebody else's task.
-                digest = digest_of([spec, key]) if task is None and name is not None else None
-                uninterrupted(abandon_run, self._api, name or name_for_key("task", key), task is None, digest)
-            raise
-        if check and not task.succeeded:
-            raise TaskFailedError(task)
-        return task
 
 
 def _spec(
