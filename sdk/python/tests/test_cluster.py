@@ -86,11 +86,11 @@ def test_a_token_and_the_address_of_the_gateway_are_enough(cluster: Cluster, tmp
     ca_file = tmp_path / "ca.crt"
     ca_file.write_text(os.environ["KRUNTIMES_TEST_CA"])
     with connect(gateway=endpoints.gateway.url, token=token, ca=str(ca_file)) as other:
-        assert other.call("greet", {"name": "Ada"}) == {"hello": "Ada"}
+        assert other.call_function("greet", {"name": "Ada"}) == {"hello": "Ada"}
         with pytest.raises(NotConfiguredError, match="krt logs"):
-            next(iter(other.logs("greet")))
+            next(iter(other.task_logs("greet")))
     with connect(gateway=endpoints.gateway.url, token="wrong", ca=str(ca_file)) as unauthorized, pytest.raises(StatusError) as caught:
-        unauthorized.call("greet")
+        unauthorized.call_function("greet")
     assert caught.value.code == 401
 
 

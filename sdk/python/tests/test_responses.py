@@ -67,7 +67,7 @@ def test_an_answer_as_a_value_and_as_items(kind: str, body: str, value: object, 
 def test_the_page_of_a_proxy_is_no_answer(code: int) -> None:
     page = (code, {"content-type": "text/html"}, "<html>")
     with serving(page, page) as (cluster, _):
-        for method in (cluster.call, cluster.task):
+        for method in (cluster.call_function, cluster.get_task):
             with pytest.raises(StatusError, match=str(code)):
                 method("a")
 
