@@ -21,9 +21,6 @@ const importMs = 60_000;
 
 export const waitsForSlot = ({ status }: Run): boolean => status?.phase === "Pending" && lacksCapacity(status.reason);
 
-/** Returns how the name of a Run starts that only checks whether new code for a function Run loads. */
-export const checkPrefix = (name: string): string => `${name.slice(0, 50).replaceAll(".", "-")}-check-`;
-
 /** Returns what is left of a Pod's capacity beside some Runs. */
 export function freeCapacity(capacity: Amounts, runs: readonly Run[]): Amounts {
   const used = (name: string): number => runs.reduce((sum, { spec }) => sum + (requestsOf(spec)?.[name] ?? 0), 0);
@@ -94,8 +91,7 @@ function replaces(run: Run, old: Run): boolean {
 
   const name = controllingFunction(old)?.name ?? old.metadata.name;
   const revisionOf = ({ metadata }: Run) => metadata.labels?.[labels.functionRevision];
-  const isNewRevision = controllingFunction(run)?.name === name && revisionOf(run) !== revisionOf(old);
-  return isNewRevision || run.metadata.name.startsWith(checkPrefix(name));
+  return controllingFunction(run)?.name === name && revisionOf(run) !== revisionOf(old);
 }
 
 /** Tasks end and free their slots. Functions and sessions, which become Ready, do not. */

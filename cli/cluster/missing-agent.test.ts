@@ -87,7 +87,7 @@ test("the SDK waits once for a Runtime, and yields the other logs", async () => 
 test("krt shows the readable logs of a Function's replicas, and then fails", async () => {
   const { cluster, out, err } = setUp();
 
-  await expect(showFunctionLogs("pay", {}, { timestamps: false, prefix: true }, cluster)).rejects.toThrow("stuck");
+  await expect(showFunctionLogs("pay", {}, { timestamps: false }, cluster)).rejects.toThrow("stuck");
   expect(out.text).toContain("readable");
   expect(err.text.match(/no agent/g)).toHaveLength(2);
 });

@@ -1,7 +1,7 @@
 import { isBatchDone } from "#api/batches/children.ts";
-import { batches, runs, workflowRuns } from "#api/resources.ts";
+import { batches, functions, runs, workflowRuns } from "#api/resources.ts";
 import { isNotFound } from "#kube/transport.ts";
-import { cancelFunction, functionInsteadOfRun } from "#sdk/functions/run-handle.ts";
+import { findFunction } from "#sdk/functions/manage.ts";
 import { cancelRun, hasRunEnded } from "#sdk/runs/runs.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachItem } from "../cluster/for-each-name.ts";
@@ -23,8 +23,7 @@ export const addCancel: AddCommand = (parent, env, end) => {
     .command("cancel")
     .summary("cancel Runs and Batches")
     .description(
-      "Cancels Runs. A pending Run never starts, and a running Run is stopped. You cannot undo a cancellation. " +
-        "If NAME is a Function, it is deleted with all of its revisions.",
+      "Cancels Runs. A pending Run never starts, and a running Run is stopped. You cannot undo a cancellation.",
     )
     .argument("<NAME...>", "names of Runs, or batch/NAME")
     .option("--message <text>", "reason for the cancellation, recorded in the Run")
@@ -44,15 +43,17 @@ export const addCancel: AddCommand = (parent, env, end) => {
 /** Returns the line that reports the result. */
 async function cancel(name: string, { message }: Flags, cluster: ClusterContext): Promise<string> {
   const { err, invokedAs } = cluster.env;
-  const warn = (text: string) => err.write(`Warning: ${text}\n`);
   const batch = bareName(batches, name);
   if (batch !== name) {
-    if (message !== undefined) warn("a Batch does not record --message");
+    if (message !== undefined) err.write("Warning: a Batch does not record --message\n");
 
     const { changeBatch } = await import("#sdk/batches/batches.ts");
     const isDone = isBatchDone(await changeBatch(batch, { cancel: true }, cluster));
     return `Batch ${batch} ${isDone ? "has already ended" : "is being cancelled"}`;
   }
+
+  const functionName = bareName(functions, name);
+  if (functionName !== name) throw functionError(functionName, cluster);
 
   if (name.includes("/") || isLatestAlias(name)) {
     const flow = bareName(workflowRuns, name);
@@ -64,22 +65,27 @@ async function cancel(name: string, { message }: Flags, cluster: ClusterContext)
     });
   }
 
-  const run = await cancelRun(name, message, cluster)
-    .catch(async (error: unknown) =>
-      cancelFunction(await functionInsteadOfRun(name, error, cluster), message, cluster, warn),
-    )
-    .catch(async (error: unknown) => {
-      if (!isNotFound(error) || !(await isWorkflowRun(name, cluster))) throw error;
-      throw new CliError(`cannot cancel "${name}", because it is a WorkflowRun`, {
-        exitCode: exitCodes.rejected,
-        advice: stopAdvice(name, cluster),
-      });
+  const run = await cancelRun(name, message, cluster).catch(async (error: unknown) => {
+    if (!isNotFound(error)) throw error;
+    if ((await findFunction(name, cluster)) !== undefined) throw functionError(name, cluster);
+    if (!(await isWorkflowRun(name, cluster))) throw error;
+    throw new CliError(`cannot cancel "${name}", because it is a WorkflowRun`, {
+      exitCode: exitCodes.rejected,
+      advice: stopAdvice(name, cluster),
     });
-  if (run === undefined) return `Function ${name} deleted`;
+  });
   return hasRunEnded(run)
     ? `Run ${name} has already finished: it ${endOf(run)}`
     : `Requested cancellation of Run ${name}`;
 }
+
+const functionError = (name: string, { env: { invokedAs } }: ClusterContext): CliError =>
+  new CliError(`cannot cancel "${name}", because it is a Function`, {
+    exitCode: exitCodes.rejected,
+    advice:
+      `To stop its replicas, run \`${invokedAs} function scale ${name} --replicas 0\`. ` +
+      `To delete it with all of its revisions, run \`${invokedAs} function delete ${name}\`.`,
+  });
 
 const stopAdvice = (name: string, { env }: ClusterContext): string =>
   `To stop it, run \`${env.invokedAs} workflow stop ${name}\`.`;

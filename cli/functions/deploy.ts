@@ -5,7 +5,7 @@ import { deployFunction } from "#sdk/functions/deploy.ts";
 import { withKeptSettings } from "#sdk/functions/kept-settings.ts";
 import { latestSpec } from "#sdk/functions/manage.ts";
 import { settingsMissingFrom } from "#sdk/functions/removals.ts";
-import { hasScaling, type Scaling } from "#sdk/functions/scaling.ts";
+import type { Scaling } from "#sdk/functions/scaling.ts";
 import { findGateway } from "#sdk/gateway/address.ts";
 import { prepareSource } from "#sdk/source/source.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
@@ -35,7 +35,6 @@ interface Flags extends RolloutFlags, LabelFlags, ProgramFlags, Scaling {
   readonly removeEnv?: readonly string[];
   readonly parallelism?: number;
   readonly callTimeout?: number;
-  readonly idleTimeout?: number;
 }
 
 /** `krt function deploy` */
@@ -67,18 +66,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
       wholeNumber(1, 64),
     )
     .option("--call-timeout <duration>", "time limit for each call (default: 30s)", duration)
-    .option(
-      "--idle-timeout <duration>",
-      "deploy a single Run that ends after this long without a call, and delete a Function of the same name; to scale to zero instead, use --min-replicas 0",
-      duration,
-    )
     .action(async (from: string, flags: Flags) => {
-      if (flags.idleTimeout !== undefined && hasScaling(flags)) {
-        throw new CliError("--idle-timeout cannot be combined with a number of replicas", {
-          advice: "To remove the replicas of an idle function, use only --min-replicas 0.",
-        });
-      }
-
       await inCluster(flags, env, (cluster) => deploy(from, flags, cluster));
       end(exitCodes.succeeded);
     });
@@ -117,15 +105,9 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
       flags.label,
     ),
   );
-  if ("function" in deployed) {
-    if (deployed.replacedRun) env.err.write(`Deleted Run ${name}, which the Function replaces.\n`);
+  if (deployed.replacedRun) env.err.write(`Deleted Run ${name}, which the Function replaces.\n`);
 
-    env.err.write(`Deployed revision ${deployed.function.status?.revision} on ${replicaCount(deployed.function)}.\n`);
-  } else {
-    env.err.write(
-      `Warning: deployed a single Run, because ${deployed.singleRunBecause}. The Run is not replaced if its Pod is lost.\n`,
-    );
-  }
+  env.err.write(`Deployed revision ${deployed.function.status?.revision} on ${replicaCount(deployed.function)}.\n`);
 
   const call = `\`${env.invokedAs} function call ${name}\``;
   env.out.write(`Function ${name} is ready. To call it, run ${call}. For a web application, add --path.\n`);
@@ -138,7 +120,7 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
 }
 
 async function buildSpec(from: string, flags: Flags, cluster: ClusterContext): Promise<RunSpec> {
-  const { handler, runtime, ref, gitSecret, removeEnv, parallelism, idleTimeout } = flags;
+  const { handler, runtime, ref, gitSecret, removeEnv, parallelism } = flags;
   const callTimeout = flags.callTimeout === undefined ? undefined : formatDuration(flags.callTimeout);
   const code = {
     from,
@@ -151,14 +133,12 @@ async function buildSpec(from: string, flags: Flags, cluster: ClusterContext): P
     callTimeout,
     ...programSettings(flags),
   };
-  const spec = await specOfCode(code, codeReader(cluster)).catch((error: unknown) => {
+  return specOfCode(code, codeReader(cluster)).catch((error: unknown) => {
     if (!(error instanceof FunctionCodeError)) throw error;
     throw new CliError(error.problem, {
       advice: `${error.advice} See ${cluster.env.invokedAs} function deploy --help.`,
     });
   });
-  if (idleTimeout === undefined || spec.mode?.function === undefined) return spec;
-  return { ...spec, mode: { function: { ...spec.mode.function, idleTimeoutSeconds: Math.ceil(idleTimeout / 1000) } } };
 }
 
 export function codeReader(cluster: ClusterContext): CodeReader {

@@ -17,7 +17,7 @@ import { exitCodes } from "../exit-codes.ts";
 export async function showFunctionLogs(
   name: string,
   options: RunLogOptions,
-  { timestamps, prefix }: { readonly timestamps: boolean; readonly prefix: boolean },
+  { timestamps }: { readonly timestamps: boolean },
   cluster: ClusterContext,
 ): Promise<void> {
   const { env } = cluster;
@@ -36,7 +36,7 @@ export async function showFunctionLogs(
   for await (const items of readFunctionLog(name, options, { ...cluster, timedOutRuntimes }, env.interrupted)) {
     if (env.interrupted.aborted) return;
 
-    for (const item of prefix ? items.flatMap(withPrefix) : items) writer.write(item);
+    for (const item of items.flatMap(withPrefix)) writer.write(item);
   }
 
   const [runtime] = timedOutRuntimes;

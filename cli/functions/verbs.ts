@@ -21,6 +21,6 @@ export async function logs(
   { timestamps }: VerbFlags,
   cluster: ClusterContext,
 ): Promise<ExitCode> {
-  await showFunctionLogs(name, options, { timestamps: timestamps === true, prefix: true }, cluster);
+  await showFunctionLogs(name, options, { timestamps: timestamps === true }, cluster);
   return exitCodes.succeeded;
 }

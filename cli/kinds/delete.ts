@@ -7,7 +7,6 @@ import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { isFiltered, isInvisible } from "./filters.ts";
-import { kinds, runOrFunction } from "./kinds.ts";
 import { forEachTarget, read, resolveTargets, type Target } from "./targets.ts";
 import type { RunVerb } from "./types.ts";
 
@@ -20,11 +19,7 @@ export const remove: RunVerb = (request, env) => {
   }
 
   return inCluster(flags, env, async (cluster) => {
-    const targets = (await resolveTargets(request, cluster)).map((target) =>
-      // Programs from before the Function kind delete a Function as run/NAME.
-      target.hasPrefix && target.kind === kinds.runs && !parent ? { ...target, kind: runOrFunction } : target,
-    );
-    return forEachTarget(targets, cluster, async (target) => {
+    return forEachTarget(await resolveTargets(request, cluster), cluster, async (target) => {
       const { kind, name } = target;
       await rejectAmbiguous(target, cluster);
       await (kind.remove ? kind.remove(name, cluster, target.uid) : deleteObject(target, cluster));

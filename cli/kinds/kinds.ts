@@ -38,14 +38,11 @@ const runs = kindOf(kindRecords.runs, {
   phases: runPhases,
   describe: run,
   logs: run,
-  wait: run,
 });
-
-const { wait: _, ...anyRun } = runs;
 
 /** The functions that are a single Run, without the replicas of Functions. */
 export const functionRuns: CliKind = {
-  ...anyRun,
+  ...runs,
   title: "Function",
   word: "function",
   goal: { condition: "Ready" },
@@ -56,7 +53,7 @@ export const functionRuns: CliKind = {
 export const kinds: Readonly<Record<keyof typeof kindRecords | "sessions", CliKind>> = {
   runs,
   sessions: {
-    ...anyRun,
+    ...runs,
     ...sessionName,
     command: "session",
     logs: "The output of a command goes to its client. To follow a running command, use `krt session attach NAME`.",
@@ -86,9 +83,6 @@ export const kinds: Readonly<Record<keyof typeof kindRecords | "sessions", CliKi
   actions: kindOf(kindRecords.actions),
   workflowactions: kindOf(kindRecords.workflowactions),
 };
-
-/** The kind of a name without a prefix. Programs from before the Function kind refer to a Function as a Run. */
-export const runOrFunction: CliKind = { ...runs, fallback: kinds.functions };
 
 export function findKind(text: string): CliKind | undefined {
   const word = kindByName(text)?.word;

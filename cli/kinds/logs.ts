@@ -36,6 +36,11 @@ export const logs: RunVerb = async (request, env) => {
         const isBareName = names.kind === undefined && !target.hasPrefix && target.kind === kinds.runs;
         const other = isBareName && isMissing(error) ? await findOtherKind(target.name, cluster) : undefined;
         if (other === undefined) throw error;
+        if (other.kind === kinds.functions) {
+          const advice = `Specify function/${other.name}, as in \`${env.invokedAs} logs function/${other.name}\`.`;
+          throw new CliError(`${other.name} is a Function, not a Run`, { advice, exitCode: exitCodes.rejected });
+        }
+
         if (typeof other.kind.logs === "function") return show(other);
 
         const message = `${other.name} is a ${other.kind.title}, and ${other.kind.titles} have no logs`;
@@ -46,9 +51,9 @@ export const logs: RunVerb = async (request, env) => {
   return env.interrupted.aborted ? exitCodes.interrupted : code;
 };
 
-/** Looks for work with a name that no Run or Function has. Skips the kinds that cannot be read. */
+/** Looks for work with a name that no Run has. Skips the kinds that cannot be read. */
 async function findOtherKind(name: string, { client, namespace }: ClusterContext): Promise<Target | undefined> {
-  for (const kind of [kinds.workflowruns, kinds.batches, kinds.workflows]) {
+  for (const kind of [kinds.functions, kinds.workflowruns, kinds.batches, kinds.workflows]) {
     const exists = await client
       .of(kind.resource)
       .get({ name, namespace })

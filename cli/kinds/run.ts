@@ -1,19 +1,14 @@
-/**
- * The verbs that differ for Runs. Programs from before the Function kind follow a Function as the Run of the same name.
- */
+/** The verbs that differ for Runs. */
 
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { readArtifactLifetime } from "#kube/artifact-owner.ts";
-import { runOrFunctionHandle } from "#sdk/functions/run-handle.ts";
-import { isFunctionName } from "#sdk/logs/function-log.ts";
 import type { RunLogOptions } from "#sdk/logs/logs.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { ItemWriter } from "../cluster/item-writer.ts";
 import { whyNotStarted } from "../cluster/run-end.ts";
-import { isMissing, readLog } from "../cluster/run-logs.ts";
+import { readLog } from "../cluster/run-logs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { showFunctionLogs } from "../functions/logs.ts";
 import { describeRun } from "../output/describe-run.ts";
 import type { VerbFlags } from "./types.ts";
 
@@ -22,34 +17,17 @@ export async function describe(run: Run, { client, clock }: ClusterContext): Pro
   return describeRun(run, clock.now(), lifetime);
 }
 
-export const wait = (name: string, signal: AbortSignal, cluster: ClusterContext): Promise<Run> =>
-  runOrFunctionHandle(name, cluster).wait({ signal });
-
 export async function logs(
   name: string,
   options: RunLogOptions,
   { timestamps }: VerbFlags,
   cluster: ClusterContext,
 ): Promise<ExitCode> {
-  await showRunLogs(name, options, timestamps === true, cluster).catch(async (error: unknown) => {
-    if (!isMissing(error) || !(await isFunctionName(name, cluster))) throw error;
-
-    await showFunctionLogs(name, options, { timestamps: timestamps === true, prefix: false }, cluster);
-  });
-  return exitCodes.succeeded;
-}
-
-async function showRunLogs(
-  name: string,
-  options: RunLogOptions,
-  timestamps: boolean,
-  cluster: ClusterContext,
-): Promise<void> {
   const { env } = cluster;
   const isExplained = options.follow === true && (await explainNotStarted(name, true, cluster));
   let isEmpty = true;
   {
-    using writer = new ItemWriter(env, timestamps);
+    using writer = new ItemWriter(env, timestamps === true);
     for await (const items of await readLog(name, options, cluster, env.interrupted)) {
       if (env.interrupted.aborted) break;
 
@@ -59,6 +37,7 @@ async function showRunLogs(
   }
 
   if (isEmpty && !isExplained) await explainNotStarted(name, false, cluster);
+  return exitCodes.succeeded;
 }
 
 /** Explains an empty log if the Run's program has not started. Returns whether it printed an explanation. */

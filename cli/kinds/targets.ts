@@ -9,7 +9,7 @@ import { isLatestAlias, resolveRunName } from "../cluster/latest-run.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { isFiltered, isInvisible, selectionsOf } from "./filters.ts";
-import { findKind, kinds, requireKind, runOrFunction } from "./kinds.ts";
+import { findKind, kinds, requireKind } from "./kinds.ts";
 import { type Found, readSelections } from "./list.ts";
 import type { CliKind, VerbRequest } from "./types.ts";
 
@@ -61,7 +61,7 @@ export async function splitKind(
  *
  * @param bare the kind of a name without a prefix, if the command line does not specify one
  */
-export function parseTargets({ kind: explicitKind, names }: Names, bare = runOrFunction): Target[] {
+export function parseTargets({ kind: explicitKind, names }: Names, bare = kinds.runs): Target[] {
   const targets = names.map((text): Target => {
     if (text.includes(",") && text.split(",").every((word) => findKind(word)))
       throw new CliError(`"${text}" lists several kinds`, { advice: "Run the command once for each kind." });

@@ -19,7 +19,6 @@ interface Hooks {
   /** Returns the description, without the Events. */
   describe(object: KubeObject, cluster: ClusterContext): Promise<string[]>;
   logs(name: string, options: RunLogOptions, flags: VerbFlags, cluster: ClusterContext): Promise<ExitCode>;
-  wait(name: string, signal: AbortSignal, cluster: ClusterContext): Promise<KubeObject>;
 }
 
 type Lazy<Name extends keyof Hooks> = () => Promise<Pick<Hooks, Name>>;
@@ -35,7 +34,6 @@ export interface CliKind extends KindName {
   /** Prints the logs. For a kind without logs, a string is the advice on what to use instead. */
   readonly logs?: Lazy<"logs"> | string;
   readonly describe?: Lazy<"describe">;
-  readonly wait?: Lazy<"wait">;
   /** Replaces the record's columns in `list`. */
   readonly columns?: Lazy<"columns">;
   /** The values of `--phase`. By default, they are read from the schema, which is slow to load. */

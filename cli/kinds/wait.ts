@@ -49,7 +49,6 @@ async function waitFor(
 ): Promise<ExplainableObject | undefined> {
   const { kind, name } = target;
   if (kind.includes) await read(target, cluster);
-  if (kind.wait) return (await (await kind.wait()).wait(name, signal, cluster)) as ExplainableObject;
 
   // The outcome of a large run does not depend on its jobs, which would need more requests and another permission.
   const client = withArchiveNotice(createSummaryClient(cluster.client.transport), cluster.env);

@@ -114,10 +114,18 @@ test.concurrent("the permissions in the manual are enough to deploy and call, bu
   expect(await deployer(...large)).toMatchObject(denied("runtimes/upload"));
 });
 
-test.concurrent("a user whose Role covers only runs deploys and calls a single Run", async () => {
+test.concurrent("a user whose Role covers only runs cannot deploy, but can call a function Run", async () => {
   const krt = await userWith("runner", [onRuns("*")]);
-  await outputOf(krt(...(await deploying("single", { "main.py": handler("event") }))));
-  expect((await admin.of(runs).get({ namespace, name: "single" })).spec.mode).toHaveProperty("function");
+  expect(await krt(...(await deploying("single", { "main.py": handler("event") })))).toMatchObject({
+    code: 5,
+    stderr: expect.stringMatching(/do not have permission to \w+ functions/),
+  });
+
+  const ref = { namespace, name: "single" };
+  const source = { inline: handler("event"), inlinePath: "main.py" };
+  const spec = { runtime: "python", source, mode: { function: { handler: "main.handle" } } };
+  await admin.of(runs).create({ metadata: ref, spec });
+  await expect.poll(async () => (await admin.of(runs).get(ref)).status?.phase, polling).toBe("Ready");
   expect(await outputOf(krt("function", "call", "single", "7"))).toBe("7");
 });
 

@@ -1,4 +1,4 @@
-/** `krt` and the TypeScript SDK with Functions, and with programs and Roles from before that kind existed. */
+/** `krt` and the TypeScript SDK with Functions, and with the function Runs that users write themselves. */
 import { randomBytes } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -157,7 +157,7 @@ describe.each([
   });
 });
 
-test("a call uses the API server if the gateway is missing or unreachable, and the gateway on an older platform", async () => {
+test("a call uses the API server if the gateway is missing or unreachable, and the gateway without the extension API", async () => {
   await cluster.deployFunction(
     "routed",
     specOf("def handle(event, context): return context.response('mine', status=event)"),
@@ -200,7 +200,7 @@ describe("krt", () => {
     expect(failed.err).toMatch(/OSError: refused.*connecting to the database.*Revision 1 is still serving calls/s);
     expect((await krt("function call greet")).out).toBe("1");
     expect((await krt("function history greet")).out).toMatch(/^1 +Serving .*\n2 +Failed .*OSError/m);
-    for (const command of ["explain function greet", "describe function/greet", "describe greet"]) {
+    for (const command of ["explain function greet", "describe function/greet"]) {
       expect((await krt(command)).out, command).toContain("OSError: refused");
     }
 
@@ -214,30 +214,12 @@ describe("krt", () => {
     });
     expect((await krt("function history greet")).out).toMatch(/^3 \(was 1\) +Serving /m);
     expect((await krt("function rollback greet --to-revision 1")).err).toContain("available revisions: 2, 3 (was 1)");
-    for (const command of ["function list", "get greet", "get fn/greet", "get functions"]) {
+    for (const command of ["function list", "get fn/greet", "get functions"]) {
       expect((await krt(command)).out, command).toMatch(/^greet +python +Deployed +2 /m);
     }
 
     expect((await krt("function scale greet --replicas 1")).out).toBe("Function greet has 1 replica.\n");
     expect((await krt("function delete greet")).out).toBe("Function greet deleted\n");
-  });
-
-  test("--idle-timeout replaces a Function or a Run only with code that loads, and reports what it deletes", async () => {
-    const deploy = async (code: string, flags = "--idle-timeout 1h") =>
-      krt(`function deploy ${await save("idle.py", code)} ${flags}`);
-    const fail = async () => {
-      expect(await deploy(typo)).toMatchObject({ code: 1, err: expect.stringContaining("SyntaxError") });
-      expect((await deploy("import time; time.sleep(600)", "--idle-timeout 1h --timeout 200ms")).code).toBe(3);
-    };
-
-    await deploy(returning(1), "--env STAGE=prod");
-    const { uid } = (await server.get(functions, "idle")).metadata;
-    expect(await responsesDuring(cluster, "idle", fail, 1)).toEqual([1]);
-    expect((await server.get(functions, "idle")).metadata.uid).toBe(uid);
-    expect((await deploy(returning(2))).err).toMatch(/variable STAGE.*deleted Function idle .* history of 1 revision/s);
-    expect(await responsesDuring(cluster, "idle", fail, 1)).toEqual([2]);
-    expect((await deploy(returning(3), "--replicas 1")).err).toContain("settings: idleTimeoutSeconds. ");
-    expect((await krt("cancel idle")).err).toMatch(/deleted Function idle .* history of 1 revision/);
   });
 
   test("a first revision that fails is explained once, with the correct handler and without a rollback", async () => {
@@ -274,12 +256,11 @@ describe("krt", () => {
     const out = new Capture();
     const following = krt("logs -f function/logged", { out });
     await eventually(() => out.text).toContain("version 1");
-    expect((await krt("logs logged")).out).toBe("version 1\n");
     await save("logged/main.py", returning(2));
     await krt(`function deploy ${folder}`);
     await krt("function call logged");
     await eventually(() => out.text).toContain("version 2");
-    await krt("delete logged");
+    await krt("delete function/logged");
     expect((await following).code).toBe(0);
     expect(out.text).toMatch(/^\[(logged-\S+)\] version 1\n\[(?!\1\])logged-\S+\] version 2\n$/);
   });
@@ -292,66 +273,121 @@ describe("krt", () => {
   });
 });
 
-describe("programs from before the Function kind", () => {
-  test("cluster.run(NAME) reads, follows, cancels and waits for a deployed function", async () => {
-    await cluster.deployFunction("old", specOf(returning(1)), new AbortController().signal);
-    expect((await cluster.run("old").get()).status?.phase).toBe("Ready");
-    await cluster.callFunction("old");
-    for await (const { message } of cluster.run("old").logs()) if (message === "version 1") break;
-    const waiting = cluster.run("old").wait();
-    await cluster.run("old").cancel();
-    expect([(await waiting).status.phase, (await cluster.run("old").wait()).status.phase]).toEqual([
-      "Cancelled",
-      "Cancelled",
-    ]);
-    await cluster.deployFunction("old", specOf(returning(2)));
-    expect([await cluster.callFunction("old"), (await cluster.run("old").get()).status?.phase]).toEqual([2, "Ready"]);
-  });
+describe("a Function is not a Run", () => {
+  const uidOf = async (name: string) => (await server.get(functions, name)).metadata.uid;
 
-  test("cluster.run(NAME) reports the failure of a function that never loaded", async () => {
-    await expect(cluster.deployFunction("never", specOf(typo))).rejects.toThrow("SyntaxError");
-    expect((await cluster.run("never").wait()).status).toMatchObject({
-      phase: "Failed",
-      message: expect.stringContaining("SyntaxError"),
+  test("krt cancel keeps a Function, and names the command that deletes it", async () => {
+    await cluster.deployFunction("kept", specOf(returning(1)), new AbortController().signal);
+    const uid = await uidOf("kept");
+
+    expect(await krt("cancel kept")).toMatchObject({
+      code: 5,
+      err: expect.stringContaining("`krt function delete kept`"),
     });
-    await cluster.deleteFunction("never");
+    expect([await uidOf("kept"), await cluster.callFunction("kept")]).toEqual([uid, 1]);
+    await cluster.deleteFunction("kept");
   });
 
-  const kinds = { run: { timeout: "1h" }, function: {} };
+  test("the verbs for Runs reject the name of a Function, and show how to refer to it", async () => {
+    await cluster.deployFunction("bare", specOf(returning(1)));
+    const commands = ["get", "describe", "explain run", "logs", "wait", "delete", "runs delete"];
 
-  const replacements = [
-    ["run", "function"],
-    ["run", "run"],
-    ["function", "run"],
-  ] as const;
+    for (const command of [...commands.map((verb) => `${verb} bare`), "delete run/bare"]) {
+      const rejection = { code: 5, err: expect.stringContaining("Specify function/bare") };
+      expect(await krt(command), command).toMatchObject(rejection);
+    }
 
-  test.concurrent.each(replacements)(
-    "a %s gives the only slot to a %s, and outlasts broken code",
-    async (before, after) => {
-      const runtime = `${before}-${after}`;
-      const warnings: string[] = [];
-      const deploy = (code: string, kind: keyof typeof kinds) =>
-        cluster.deployFunction(
-          runtime,
-          { ...specOf(code), runtime, ...kinds[kind] },
-          { timeoutSeconds: 60, onWarning: (text) => warnings.push(text) },
-        );
-      await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 1 } } }, runtime));
-      await deploy(returning(1), before);
+    expect((await krt("delete function/bare")).out).toBe("Function bare deleted\n");
+  });
 
-      await expect(deploy(typo, after)).rejects.toThrow("SyntaxError");
-      expect(await cluster.callFunction(runtime)).toBe(1);
-      expect(warnings.join()).toContain("has no free slot");
+  test("the handle of a Run does not find a Function", async () => {
+    await cluster.deployFunction("handled", specOf(returning(1)));
+    const run = cluster.run("handled");
+    const readLog = () => Array.fromAsync(run.logs({ follow: false }));
 
-      await deploy(returning(2), after);
-      expect(await cluster.callFunction(runtime)).toBe(2);
-    },
-  );
+    for (const use of [run.cancel, run.get, run.wait, run.artifacts, readLog])
+      await expect(use()).rejects.toMatchObject({ code: 404 });
+    expect(await cluster.callFunction("handled")).toBe(1);
+    await cluster.deleteFunction("handled");
+  });
 
-  test.concurrent.each(replacements)("a %s keeps its slot if a task will free one for a %s", async (before, after) => {
-    const runtime = `busy-${before}-${after}`;
+  test("a deployment that a Function does not support is rejected, and keeps the Function", async () => {
+    await cluster.deployFunction("limited", specOf(returning(1)));
+    const uid = await uidOf("limited");
+    const next = specOf(returning(2));
+    const mode = { function: { handler: "v.handle", idleTimeoutSeconds: 60 } };
+
+    await expect(cluster.deployFunction("limited", { ...next, timeout: "1h" })).rejects.toThrow("timeout");
+    await expect(cluster.deployFunction("limited", { ...next, mode })).rejects.toThrow("idleTimeoutSeconds");
+    await expect(cluster.deployFunction("with.dot", next)).rejects.toMatchObject({ code: 422 });
+    expect([await uidOf("limited"), await cluster.callFunction("limited")]).toEqual([uid, 1]);
+    await cluster.deleteFunction("limited");
+  });
+
+  test("a user who may not create Functions cannot deploy, but can use a function Run", async () => {
+    const denial = failure(403, "Forbidden", "functions is forbidden", { kind: "functions" });
+    const connect: Environment["connect"] = async () => {
+      const connection = await systemConnect({ file: server.cluster.kubeconfig });
+      const { transport } = connection.client;
+      const request = <T>(apiRequest: ApiRequest) =>
+        /\/functions(\/|$)/.test(apiRequest.path)
+          ? Promise.reject(new StatusError(denial))
+          : transport.request<T>(apiRequest);
+      return { ...connection, client: createClient({ ...transport, request }) };
+    };
+    const run = (args: string) => krt(args, { connect });
+
+    const deployed = await run(`function deploy ${await save("role.py", returning(1))}`);
+    expect(deployed).toMatchObject({ code: 5, err: expect.stringContaining("functions is forbidden") });
+    await expect(server.get(runs, "role")).rejects.toMatchObject({ code: 404 });
+
+    await createFunctionRun("role");
+    expect((await run("function call role")).out).toBe("1");
+    await eventually(async () => (await run("logs role")).out).toBe("version 1\n");
+    expect((await run("function list -o name")).out).toContain("run.kruntimes.io/role\n");
+    expect((await run("function delete role")).code).toBe(0);
+  });
+});
+
+async function createFunctionRun(name: string, runtime = "python"): Promise<void> {
+  await cluster.createRun({ ...specOf(returning(1)), runtime }, { name });
+  await server.until(runs, name, ({ status }) => status?.phase === "Ready");
+}
+
+describe("a function Run", () => {
+  test("has the log of a function, and can be cancelled", async () => {
+    await createFunctionRun("own");
+    await cluster.callFunction("own");
+    for await (const { message } of cluster.functionLogs("own")) if (message === "version 1") break;
+
+    expect((await krt("cancel own")).code).toBe(0);
+    expect((await cluster.run("own").wait()).status.phase).toBe("Cancelled");
+  });
+
+  test.concurrent("gives the only slot to a Function, and outlasts broken code", async () => {
+    const runtime = "one-slot";
+    const warnings: string[] = [];
+    const deploy = (code: string) =>
+      cluster.deployFunction(
+        runtime,
+        { ...specOf(code), runtime },
+        { timeoutSeconds: 60, onWarning: (text) => warnings.push(text) },
+      );
+    await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 1 } } }, runtime));
+    await createFunctionRun(runtime, runtime);
+
+    await expect(deploy(typo)).rejects.toThrow("SyntaxError");
+    expect(await cluster.callFunction(runtime)).toBe(1);
+    expect(warnings.join()).toContain("has no free slot");
+
+    await deploy(returning(2));
+    expect(await cluster.callFunction(runtime)).toBe(2);
+  });
+
+  test.concurrent("keeps its slot if a task will free one for the Function", async () => {
+    const runtime = "busy";
     await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 2 } } }, runtime));
-    await cluster.deployFunction(runtime, { ...specOf(returning(1)), runtime, ...kinds[before] });
+    await createFunctionRun(runtime, runtime);
     const task = `${runtime}-task`;
     await server.create(runs, bashRun(task, "sleep infinity", { runtime }));
     await server.until(runs, task, ({ status }) => status?.phase === "Running");
@@ -359,7 +395,7 @@ describe("programs from before the Function kind", () => {
     const warnings: string[] = [];
     const deployment = cluster.deployFunction(
       runtime,
-      { ...specOf(typo), runtime, ...kinds[after] },
+      { ...specOf(typo), runtime },
       { onWarning: (text) => warnings.push(text) },
     );
     const failed = expect(deployment).rejects.toThrow("SyntaxError");
@@ -374,62 +410,6 @@ describe("programs from before the Function kind", () => {
       1,
     );
     expect(responses).toEqual([1]);
-  });
-
-  test.concurrent.each(["run", "function"] as const)(
-    "a %s is restored if the new code loads only once",
-    async (kind) => {
-      const name = `once-${kind}`;
-      await cluster.deployFunction(name, { ...specOf(returning(1)), ...kinds[kind] });
-      const once = { ...specOf(`open("${join(server.directory, name)}", "x")\n${returning(2)}`), ...kinds.run };
-      await expect(cluster.deployFunction(name, once, { onWarning() {} })).rejects.toThrow("FileExistsError");
-      expect(await cluster.callFunction(name)).toBe(1);
-    },
-  );
-
-  test("a spec that only a Run supports is deployed as a Run, also over a Function", async () => {
-    await cluster.deployFunction("limited", specOf(returning(1)));
-    await expect(cluster.deployFunction("limited", { ...specOf(returning(2)), timeout: "soon" })).rejects.toThrow(
-      "timeout",
-    );
-    expect(await cluster.callFunction("limited")).toBe(1);
-    await cluster.deployFunction("limited", { ...specOf(returning(2)), timeout: "1h" });
-    expect([await cluster.callFunction("limited"), (await server.get(runs, "limited")).spec.timeout]).toEqual([
-      2,
-      "1h",
-    ]);
-    await expect(server.get(functions, "limited")).rejects.toMatchObject({ code: 404 });
-  });
-
-  test.each([
-    [
-      "a Role that covers only runs",
-      "role",
-      failure(403, "Forbidden", "functions is forbidden", { kind: "functions" }),
-    ],
-    ["a cluster without the kind", "crd", failure(404, "NotFound", "the server could not find the requested resource")],
-  ])("krt deploys, calls, lists and deletes a function with %s", async (_, name, status) => {
-    const connect: Environment["connect"] = async () => {
-      const connection = await systemConnect({ file: server.cluster.kubeconfig });
-      const { transport } = connection.client;
-      const request = <T>(apiRequest: ApiRequest) =>
-        /\/functions(\/|$)/.test(apiRequest.path)
-          ? Promise.reject(new StatusError(status))
-          : transport.request<T>(apiRequest);
-      return { ...connection, client: createClient({ ...transport, request }) };
-    };
-
-    const run = (args: string) => krt(args, { connect });
-    for (const version of [1, 2]) {
-      const deployed = await run(`function deploy ${await save(`${name}.py`, returning(version))}`);
-      expect(deployed).toMatchObject({ code: 0, err: expect.stringContaining("deployed a single Run") });
-      expect((await run(`function call ${name}`)).out).toBe(String(version));
-    }
-
-    await eventually(async () => (await run(`logs ${name}`)).out).toBe("version 2\n");
-    expect((await run("function list -o name")).out).toContain(`run.kruntimes.io/${name}\n`);
-    expect((await run(`function deploy ${await save(`${name}.py`, returning(3))} --replicas 2`)).code).toBe(5);
-    expect((await run(`function delete ${name}`)).code).toBe(0);
   });
 });
 

@@ -230,8 +230,15 @@ test("a Run that has the name of a kind keeps its meaning", async () => {
   expect(await output("delete batch other")).toBe("Run batch deleted\nRun other deleted\n");
 });
 
+async function createFunctionRun(name: string, labels: Record<string, string> = {}): Promise<void> {
+  const source = { inline: "handle() { echo 1; }", inlinePath: "script.sh" };
+  const spec = { runtime: "bash", source, mode: { function: { handler: "script.handle" } } };
+  await cluster.create(resources.runs, { metadata: { name, namespace, labels }, spec });
+  await cluster.until(resources.runs, name, ({ status }) => status?.phase === "Ready");
+}
+
 test("a function that is a single Run has the verbs of a Function", async () => {
-  await output(`function deploy ${handler} ${named("single")} --idle-timeout 1h`);
+  await createFunctionRun("single", { test: "single" });
   const printed = await output("function list -l test=single -o name");
   expect(printed).toBe("run.kruntimes.io/single\n");
   expect(await output("function wait single")).toBe("Function single is ready\n");
@@ -241,7 +248,7 @@ test("a function that is a single Run has the verbs of a Function", async () => 
 });
 
 test("a filter that selects a failed Function does not delete the Run that still serves its calls", async () => {
-  await output(`function deploy ${handler} --name moving --idle-timeout 1h`);
+  await createFunctionRun("moving");
   const template = {
     spec: {
       runtime: "bash",

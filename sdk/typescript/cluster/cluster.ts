@@ -8,7 +8,6 @@ import { TransportError } from "#kube/transport.ts";
 import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { preferGateway } from "#sdk/functions/call-routes.ts";
-import { runOrFunctionHandle } from "#sdk/functions/run-handle.ts";
 import { runExecutionKind } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
@@ -40,12 +39,7 @@ export interface Cluster extends KruntimesClient {
    * @throws StatusError with code 404 if the Runtime does not exist, or with code 422 if fields are invalid
    */
   createRun(spec: RunSpec, options?: CreateOptions): Promise<Handle<Run>>;
-  /**
-   * Returns a handle for an existing Run. This method does not send a request.
-   *
-   * You can also pass the name of a Function. Then `get` returns one of its replicas, `logs` merges the logs of all
-   * replicas, and `cancel` deletes the Function.
-   */
+  /** Returns a handle for an existing Run. This method does not send a request. */
   run(name: string): Handle<Run>;
   /** The same as {@link SessionClient.openSession}, but the session also has a handle for its Run. */
   openSession(options: OpenSessionOptions): Promise<Session>;
@@ -106,7 +100,7 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
       const { metadata } = await createRun({ metadata: metadataOf("run-", options), spec }, context);
       return createHandle(runExecutionKind, metadata.name, context, options.signal);
     },
-    run: (name) => runOrFunctionHandle(name, context),
+    run: (name) => createHandle(runExecutionKind, name, context),
     session: (name) => connectSession(name, sessions),
     async createWorkflowRun(spec, options = {}) {
       options.signal?.throwIfAborted();

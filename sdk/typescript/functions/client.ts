@@ -3,13 +3,18 @@
 import type { LogLine } from "#api/gateway/tasks.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
+import type { LogItem } from "#api/logs/api.ts";
 import { functions } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
 import type { LogOptions } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
+import { flatten } from "#sdk/logs/flatten.ts";
+import { isFunctionName, readFunctionLog } from "#sdk/logs/function-log.ts";
 import { logLineOf, logOptionNames } from "#sdk/logs/log-lines.ts";
+import { fromStart } from "#sdk/logs/logs.ts";
 import { rejectUnknownOptions } from "#sdk/options.ts";
+import { readRunLog } from "#sdk/runs/handle.ts";
 import { prepareSource } from "#sdk/source/source.ts";
 import type { Route } from "../client-deps.ts";
 import { throwCallError } from "./call-error.ts";
@@ -26,7 +31,6 @@ import {
   rollbackFunction,
   scaleFunction,
 } from "./manage.ts";
-import { runOrFunctionHandle } from "./run-handle.ts";
 import type { Scaling } from "./scaling.ts";
 import { callWithValue, streamValues } from "./values.ts";
 
@@ -46,7 +50,6 @@ export interface FunctionClient {
    * ConfigMap, and the fields that {@link FunctionCode} cannot set.
    *
    * @param options the options, or only the signal
-   * @returns the Function, or undefined if the code was deployed as a single Run
    * @throws FunctionNotReadyError if the handler cannot be loaded, or its dependencies cannot be installed
    * @throws FunctionCodeError if the handler's file or its language cannot be determined
    */
@@ -54,7 +57,7 @@ export interface FunctionClient {
     name: string,
     code: FunctionCode | RunSpec,
     options?: DeployOptions | AbortSignal,
-  ): Promise<FunctionInfo | undefined>;
+  ): Promise<FunctionInfo>;
   /**
    * Calls a function. Bytes are sent unchanged, and any other input is sent as JSON. With a kubeconfig, the call goes
    * through the gateway if the client can reach it, and otherwise through the API server.
@@ -100,7 +103,7 @@ export interface FunctionBackend extends Pick<FunctionClient, "deleteFunction"> 
   listFunctions(): Promise<FunctionResource[]>;
   /** Returns undefined if there is no such function. */
   latestSpec(name: string): Promise<RunSpec | undefined>;
-  deploy(name: string, spec: RunSpec, options: DeployOptions): Promise<FunctionResource | undefined>;
+  deploy(name: string, spec: RunSpec, options: DeployOptions): Promise<FunctionResource>;
   scale(name: string, scaling: Scaling): Promise<FunctionResource>;
   rollback(name: string, revision: number | undefined): Promise<FunctionResource>;
   awaitRollout(applied: FunctionResource, options: RolloutOptions): Promise<FunctionResource>;
@@ -135,8 +138,7 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
         "from" in code
           ? withKeptSettings(await specOfCode(code, reader), await backend.latestSpec(name), code.removeEnv ?? [])
           : withRunDefaults(code);
-      const deployed = await backend.deploy(name, spec, options);
-      return deployed && functionInfoOf(deployed);
+      return functionInfoOf(await backend.deploy(name, spec, options));
     },
     callFunction: (name, input, options) =>
       callWithValue(calls, { namespace, name }, input, options).catch(throwCallError),
@@ -151,15 +153,20 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
     rollbackFunction: (name, options = {}) => rollOut(options, () => backend.rollback(name, options.revision)),
     async *functionLogs(name, options = {}) {
       rejectUnknownOptions(options, logOptionNames);
-      for await (const item of runOrFunctionHandle(name, route.logContext()).logs(options)) yield logLineOf(item);
+      for await (const item of readLog(name, route.logContext(), options)) yield logLineOf(item);
     },
   };
 }
 
-/**
- * Unlike a Function, a Run installs no dependencies by default. A spec must mean the same whichever of the two is
- * created.
- */
+/** Yields the log of a Function or, if there is none, of the function Run that has this name. */
+async function* readLog(name: string, context: ClientContext, options: LogOptions): AsyncGenerator<LogItem> {
+  if (!(await isFunctionName(name, context))) return yield* readRunLog(name, context, options);
+
+  const { follow = true, signal } = options;
+  yield* flatten(readFunctionLog(name, { follow, cursor: fromStart }, context, signal), follow ? signal : undefined);
+}
+
+/** The caller passes the spec of a Run. Unlike a Function, a Run installs no dependencies by default. */
 function withRunDefaults(spec: RunSpec): RunSpec {
   if (spec.mode?.function === undefined || spec.source?.repoURL === undefined) return spec;
   return { ...spec, mode: { ...spec.mode, function: { installDependencies: false, ...spec.mode.function } } };
@@ -168,10 +175,7 @@ function withRunDefaults(spec: RunSpec): RunSpec {
 export function apiServerBackend(context: ClientContext): FunctionBackend {
   const { client, namespace } = context;
   return {
-    async deploy(name, spec, options) {
-      const deployed = await deployFunction(name, spec, options, context);
-      return "function" in deployed ? deployed.function : undefined;
-    },
+    deploy: async (name, spec, options) => (await deployFunction(name, spec, options, context)).function,
     latestSpec: (name) => latestSpec(name, context),
     scale: (name, scaling) => scaleFunction(name, scaling, context),
     rollback: (name, revision) => rollbackFunction(name, revision, context),

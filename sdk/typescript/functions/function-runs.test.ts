@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from "vitest";
 import { slotWaitMs } from "#api/functions/handover.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
-import { runtimePodTopology } from "#api/labels.ts";
-import { runs, runtimes } from "#api/resources.ts";
+import { labels, runtimePodTopology } from "#api/labels.ts";
+import { functions, runs, runtimes } from "#api/resources.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { deployFunction } from "./deploy.ts";
 import { deployFunctionRun } from "./function-runs.ts";
-import { deploySingleRun } from "./single-run.ts";
 
 const namespace = "default";
 const metadata = { name: "greet", namespace };
@@ -89,26 +89,7 @@ test("a task with the same name is not replaced", async () => {
   expect(await deploy()).toBe('Run "greet" already exists and is not a function');
 });
 
-test("a branch is deployed at the commit that the check has loaded", async () => {
-  const commit = "a".repeat(40);
-  const kind = plane.client.of(runs);
-  const fromBranch = { ...spec, source: { repoURL: "https://example.com/a.git" } };
-  const context = { ...plane, namespace, random: seededRandom(1) };
-  const deployed = deploySingleRun({ name: "greet" }, fromBranch, context, () => {}, undefined);
-  await plane.settle();
-  const { items } = await kind.list({ namespace });
-  const check = { namespace, name: items.find((run) => run.metadata.name !== "greet")?.metadata.name ?? "" };
-  for (const status of [{ phase: "Scheduled" }, { phase: "Running" }, { phase: "Ready", commit }])
-    await kind.patch(check, { status }, { subresource: "status" });
-  await plane.until(async () => (await current())?.spec.termination !== undefined);
-  await move("Finalizing", "Succeeded");
-  await plane.until(async () => (await current())?.spec.source?.repoURL !== undefined);
-  await move("Scheduled", "Running", "Ready");
-  await deployed;
-  expect((await current())?.spec.source?.commitSHA).toBe(commit);
-});
-
-/** Starts to replace the function, and leaves the check of the new code without a slot. */
+/** Starts to replace the Run with a Function, and leaves the Function's replica without a slot. */
 async function deployOnFullRuntime(change: Partial<RunSpec> = {}) {
   const kind = plane.client.of(runs);
   const setStatus = (name: string, status: object) =>
@@ -117,14 +98,16 @@ async function deployOnFullRuntime(change: Partial<RunSpec> = {}) {
 
   const warnings: string[] = [];
   const context = { ...plane, namespace, random: seededRandom(1) };
-  const warn = (text: string) => void warnings.push(text);
-  const deployed = deploySingleRun({ name: "greet" }, { ...spec, ...change }, context, warn, undefined).catch(String);
+  const onWarning = (text: string) => void warnings.push(text);
+  const deployed = deployFunction("greet", { ...spec, ...change }, { onWarning }, context).catch(String);
   await plane.settle();
 
-  const { items } = await kind.list({ namespace });
-  const check = items.find((run) => run.metadata.name !== "greet")?.metadata.name ?? "";
-  await setStatus(check, { phase: "Pending", reason: "InsufficientCapacity" });
-  return { deployed, warnings, setCheckStatus: (status: object) => setStatus(check, status) };
+  const { uid } = (await plane.client.of(functions).get(metadata)).metadata;
+  const owner = { apiVersion: "kruntimes.io/v1alpha1", kind: "Function", name: "greet", uid, controller: true };
+  const replica = { name: "greet-1", namespace, labels: { [labels.function]: "greet" }, ownerReferences: [owner] };
+  await plane.create(runs, { metadata: replica, spec: { ...spec, ...change } });
+  await setStatus(replica.name, { phase: "Pending", reason: "InsufficientCapacity" });
+  return { deployed, warnings, setReplicaStatus: (status: object) => setStatus(replica.name, status) };
 }
 
 const besideCache = {
@@ -159,10 +142,10 @@ test.each([
   ["gets its slot and never loads", { phase: "Scheduled", reason: null }, "did not load within 11m"],
   ["does not get its slot", {}, "did not get the slot"],
 ])("the previous function is restored if the new code %s", async (_, status, cause) => {
-  const { deployed, setCheckStatus } = await deployOnFullRuntime({ source: { ...spec.source, inline: "new" } });
+  const { deployed, setReplicaStatus } = await deployOnFullRuntime({ source: { ...spec.source, inline: "new" } });
   await plane.until(async () => (await current())?.spec.termination !== undefined);
   await move("Finalizing", "Succeeded");
-  await setCheckStatus(status);
+  await setReplicaStatus(status);
 
   await plane.until(async () => (await current())?.status?.phase === "Pending");
   await move("Scheduled", "Running", "Ready");

@@ -10,7 +10,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 
 /** Waits until a function accepts calls or has ended. @throws DeletedError */
-export async function functionReady(
+async function functionReady(
   name: string,
   { client, namespace, clock, random }: ClientContext,
   signal?: AbortSignal,

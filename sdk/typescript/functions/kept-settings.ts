@@ -8,7 +8,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 const replacedFields = ["runtime", "source", "mode", "env", "resources"];
 const replacedFunctionFields = ["handler", "installDependencies", "parallelism", "callTimeout", "idleTimeoutSeconds"];
 /** The fields that a function Run supports, and a Function does not. */
-export const runOnlyFields = ["workspace", "timeout", "termination", "retryPolicy", "ttlSecondsAfterFinished"] as const;
+const runOnlyFields = ["workspace", "timeout", "termination", "retryPolicy", "ttlSecondsAfterFinished"] as const;
 
 const without = <T extends object>(fields: T | undefined, names: readonly string[]): Partial<T> =>
   Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => !names.includes(name))) as Partial<T>;

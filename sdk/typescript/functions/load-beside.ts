@@ -27,7 +27,7 @@ interface Successor<T> {
   listRuns(): Promise<readonly Run[]>;
 }
 
-export interface LoadOptions {
+interface LoadOptions {
   readonly warn: (text: string) => void;
   readonly signal: AbortSignal | undefined;
 }
@@ -49,7 +49,7 @@ export async function loadBeside<T>(
     warn(
       `Runtime ${waiting.spec.runtime} has no free slot, so the previous code stops while the new code loads. It is restored if the new code fails.`,
     );
-    await predecessor.stop(ended.signal);
+    await predecessor.stop();
 
     const { runtime } = waiting.spec;
     const giveUp = (message: string) => overdue.abort(new FunctionNotReadyError(successor.name, message));

@@ -53,7 +53,7 @@ export const findRun = (name: string, { client, namespace }: Scope): Promise<Run
   ifVisible(client.of(runs).get({ name, namespace }));
 
 /** Returns the spec of the deployed revision, which differs from the template after a failed rollout. */
-export async function deployedSpec({ spec, status }: FunctionResource, { client, namespace }: Scope): Promise<RunSpec> {
+async function deployedSpec({ spec, status }: FunctionResource, { client, namespace }: Scope): Promise<RunSpec> {
   const older = status?.revisions?.find(
     ({ number }) => number === status.deployedRevision && number !== status.revision,
   );
@@ -118,7 +118,7 @@ export async function applyFunction(
   }
 
   const applied = await write().catch((error: unknown) => (isAlreadyExists(error) ? write() : Promise.reject(error)));
-  // A finished Run would hide the Function from `krt logs NAME`.
+  // While the Function is not ready, a call would report the state of the finished Run.
   if (run !== undefined && isTerminal(run.status?.phase)) await endFunctionRun(run, context, signal);
 
   const warnings = removalWarnings(previous, applied.spec.template.spec);

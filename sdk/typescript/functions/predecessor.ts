@@ -1,30 +1,22 @@
-/** A working function that a deployment replaces with another object. It is restored if the deployment fails. */
+/** A working function Run that a deployment replaces with a Function. It is restored if the deployment fails. */
 
-import { isReplicaOf } from "#api/functions/replicas.ts";
-import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { group } from "#api/labels.ts";
-import { functions } from "#api/resources.ts";
-import { isTerminal } from "#api/runs/spec.ts";
 import { atCommit } from "#api/sources/git.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { deployFunctionRun, endFunctionRun } from "./function-runs.ts";
-import { awaitSettled, findFunction, findRun, removeFunction, removeFunctionRun, scaleFunction } from "./manage.ts";
-import { listReplicas } from "./replicas.ts";
+import { findFunction, findRun, removeFunction } from "./manage.ts";
 
 /** How long a failed deployment waits until the restored function has loaded. It continues to load after that. */
 const restoreWaitMs = 30_000;
 
-const drainPollMs = 1000;
-
 export interface Predecessor {
   readonly spec: RunSpec;
-  /** Whether a Run is the predecessor or one of its replicas. */
+  /** Whether a Run is the predecessor. */
   includes(run: Run): boolean;
-  /** Waits until its calls have finished and its slots are free. The signal can end the wait, but not the stop. */
-  stop(signal: AbortSignal): Promise<unknown>;
+  /** Waits until its calls have finished and its slot is free. */
+  stop(): Promise<unknown>;
   /** Does nothing if it is still serving. The signal only ends the wait for the handler to load. */
   restore(signal: AbortSignal): Promise<unknown>;
 }
@@ -46,40 +38,6 @@ export function runPredecessor(run: Run, context: ClientContext): Predecessor {
 
       const metadata = { name, labels: setByUser(labels), annotations: setByUser(annotations), ownerReferences };
       await deployFunctionRun({ metadata, spec: atCommit(run.spec, run.status?.commit) }, context, signal);
-    },
-  };
-}
-
-/** @param spec the spec of the deployed revision */
-export function functionPredecessor(found: FunctionResource, spec: RunSpec, context: ClientContext): Predecessor {
-  const { name, labels = {} } = found.metadata;
-  const ref = { name, namespace: context.namespace };
-  const kind = context.client.of(functions);
-  const { template, ...settings } = found.spec;
-  let isStopped = false;
-  return {
-    spec,
-    includes: (run) => isReplicaOf(run, found),
-    async stop(signal) {
-      isStopped = true;
-      await scaleFunction(name, { replicas: 0 }, context);
-
-      // A failed request counts as no replicas, so that the caller's time limits start.
-      const holdsSlot = async () =>
-        (await listReplicas(name, context).catch(() => [])).some(({ status }) => !isTerminal(status?.phase));
-      while (!signal.aborted && (await holdsSlot())) await sleep(context.clock, drainPollMs, signal);
-    },
-    async restore(signal) {
-      if ((await findFunction(name, context)) !== undefined) {
-        if (!isStopped) return;
-        return awaitSettled(await kind.patch(ref, { spec: { replicas: 1, ...settings } }), context, { signal });
-      }
-
-      await removeFunctionRun(name, context);
-      const deployed = found.status?.revisions?.find(({ number }) => number === found.status?.deployedRevision);
-      const restored = { ...template, spec: atCommit(spec, deployed?.commit) };
-      const created = { metadata: { ...ref, labels }, spec: { ...settings, template: restored } };
-      return awaitSettled(await kind.create(created), context, { signal });
     },
   };
 }

@@ -1,5 +1,4 @@
 /** Describes what a command removes besides the previous code. */
-import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 
 /** Names the settings of a spec. Values are left out, because they may be confidential. */
@@ -42,10 +41,3 @@ export function removalWarnings(before: RunSpec | undefined, after: RunSpec): st
     );
   return warnings;
 }
-
-export function deletionWarning({ metadata, status }: FunctionResource): string {
-  const count = status?.revisions?.length ?? 0;
-  return `deleted Function ${metadata.name} with its replicas, its settings and its history of ${count} revision${count === 1 ? "" : "s"}. You cannot roll it back.`;
-}
-
-/** How the SDK reports a warning unless the program handles it. */

@@ -1,4 +1,4 @@
-import { acceptsCalls, controllingFunction, replicaSelector } from "#api/functions/replicas.ts";
+import { controllingFunction, replicaSelector } from "#api/functions/replicas.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
@@ -15,7 +15,3 @@ export async function listReplicas(
   const created = ({ metadata }: Run) => metadata.creationTimestamp ?? "";
   return items.filter((run) => isReplicaNamed(run, name)).sort((a, b) => created(a).localeCompare(created(b)));
 }
-
-/** Returns the replica that best describes a function to a program that expects one Run. */
-export const representative = (replicas: readonly Run[]): Run | undefined =>
-  replicas.findLast(acceptsCalls) ?? replicas.at(-1);
