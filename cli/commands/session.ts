@@ -119,7 +119,7 @@ export const addSession: AddCommand = (parent, env, end) => {
         background: flags.background,
         directory: flags.directory,
         env: flags.env,
-        timeoutMs: flags.timeout,
+        timeoutSeconds: flags.timeout && flags.timeout / 1000,
         input: flags.stdin === true,
       };
       const run = (session: Session) => {
@@ -311,10 +311,10 @@ function optionsOf(flags: StartFlags, environment: Environment): OpenSessionOpti
     pauseOnDrain: flags.pauseOnDrain,
     parallelism: parallel,
     idleTimeoutSeconds,
-    timeoutMs: timeout,
+    timeoutSeconds: timeout && timeout / 1000,
     isolation: isolated && "Pod",
     signal: environment.interrupted,
-    openTimeoutMs: openTimeout ?? defaultOpenTimeoutMs,
+    openTimeoutSeconds: (openTimeout ?? defaultOpenTimeoutMs) / 1000,
     onWaiting: reportWaiting(environment),
   };
 }

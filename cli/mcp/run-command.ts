@@ -39,11 +39,10 @@ export async function runCommand(
   { command, directory, input, timeoutSeconds }: z.infer<typeof commandArguments>,
   signal: AbortSignal,
 ): Promise<ToolText> {
-  const timeoutMs = timeoutSeconds === undefined ? undefined : Math.ceil(timeoutSeconds * 1000);
   const result = await session.exec(command, {
     directory,
     input,
-    timeoutMs,
+    timeoutSeconds,
     signal,
     shell: await chooseShell(session),
   });

@@ -43,8 +43,8 @@ export function addSnapshotCommands(
     .argument("<NAME>", "name of the session")
     .action(async (text: string, flags: ClusterFlags & OpenTimeoutFlags) => {
       const name = bareName(runs, text);
-      const openTimeoutMs = flags.openTimeout ?? defaultOpenTimeoutMs;
-      const options = { signal: env.interrupted, openTimeoutMs, onWaiting: reportWaiting(env) };
+      const openTimeoutSeconds = (flags.openTimeout ?? defaultOpenTimeoutMs) / 1000;
+      const options = { signal: env.interrupted, openTimeoutSeconds, onWaiting: reportWaiting(env) };
       await inCluster(flags, env, (cluster) =>
         waitForSession(
           { name, connect: (signal, onStatus) => resumeRun(name, cluster, signal, onStatus) },

@@ -15,7 +15,7 @@ import { httpError } from "./errors.ts";
 import { defaultTimeoutSeconds, isRunning, type Sandbox } from "./sandbox.ts";
 
 /** The SDKs give up after 60 seconds, and should receive the reason before that. */
-const openTimeoutMs = 55_000;
+const openTimeoutSeconds = 55;
 const movePollMs = 250;
 
 /**
@@ -29,7 +29,7 @@ export async function afterMove(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Sandbox | undefined> {
-  const end = clock.monotonic() + openTimeoutMs;
+  const end = clock.monotonic() + openTimeoutSeconds * 1000;
   let sandbox = first;
   while (sandbox !== undefined && isMoving(sandbox.run.status)) {
     const { metadata, status } = sandbox.run;
@@ -50,7 +50,7 @@ export async function waitUntilReady(
   { clock }: ClientContext,
   signal: AbortSignal,
 ): Promise<void> {
-  await waitForSession(session, { signal, openTimeoutMs, onWaiting: () => {} }, clock).catch((error: unknown) => {
+  await waitForSession(session, { signal, openTimeoutSeconds, onWaiting: () => {} }, clock).catch((error: unknown) => {
     throw error instanceof SessionEndedError ? httpError(500, error.message) : error;
   });
 }

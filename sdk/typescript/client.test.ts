@@ -88,11 +88,7 @@ test.each([
   await expect(client.submitTask({ runtime: "bash", ...fields })).rejects.toThrow(message);
 });
 
-test("a duration can be in seconds or in milliseconds, but not in both", () => {
-  expect([{ timeoutSeconds: 1.5 }, { timeoutMs: 7 }, {}].map((one) => millisecondsOf(one, "timeout"))).toEqual([
-    1500,
-    7,
-    undefined,
-  ]);
-  expect(() => millisecondsOf({ timeoutSeconds: 1, timeoutMs: 1 }, "timeout")).toThrow("cannot be combined");
+test("a duration in seconds is converted to exact milliseconds", () => {
+  const options = [{ timeoutSeconds: 1.5 }, { timeoutSeconds: 4.03 }, {}];
+  expect(options.map((one) => millisecondsOf(one, "timeout"))).toEqual([1500, 4030, undefined]);
 });

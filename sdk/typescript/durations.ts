@@ -1,22 +1,20 @@
-/**
- * Durations in the options of the SDK. They are in seconds, and some options also have an older name in milliseconds.
- */
+/** Durations in the options of the SDK, which are in seconds. */
 import { maxDurationMs } from "#util/duration.ts";
 
-type Durations<Name extends string> = { readonly [K in `${Name}Seconds` | `${Name}Ms`]?: number | undefined };
+type Durations<Name extends string> = { readonly [K in `${Name}Seconds`]?: number | undefined };
 
 /**
- * Reads the option `NAMESeconds`, or the older `NAMEMs`, in milliseconds.
+ * Reads the option `NAMESeconds` in milliseconds.
  *
- * @throws TypeError if both are set; RangeError if the seconds are negative, not a number, or more than a year
+ * @throws RangeError if the seconds are negative, not a number, or more than a year
  */
 export function millisecondsOf<Name extends string>(options: Durations<NoInfer<Name>>, name: Name): number | undefined {
   const seconds = options[`${name}Seconds`];
-  const ms = options[`${name}Ms`];
-  if (seconds === undefined) return ms;
-  if (ms !== undefined)
-    throw new TypeError(`${name}Seconds cannot be combined with ${name}Ms; set only ${name}Seconds`);
-  if (typeof seconds === "number" && seconds >= 0 && seconds * 1000 <= maxDurationMs) return seconds * 1000;
+  if (seconds === undefined) return undefined;
+
+  // Without rounding, 4.03 seconds would be slightly more than 4030 ms.
+  if (typeof seconds === "number" && seconds >= 0 && seconds * 1000 <= maxDurationMs)
+    return Number((seconds * 1000).toFixed(3));
   throw new RangeError(`${name}Seconds must be a number from 0 to ${maxDurationMs / 1000}, but it is ${seconds}`);
 }
 
@@ -31,6 +29,6 @@ export function specDuration(name: string, seconds: number | undefined, field: s
   if (field !== undefined) throw new TypeError(`${name}Seconds cannot be combined with ${name}; set only one of them`);
 
   // The Python SDK writes the same text, so that an idempotency key matches in both languages.
-  const wholeMs = Math.ceil(Number(ms.toFixed(3)));
+  const wholeMs = Math.ceil(ms);
   return wholeMs % 1000 === 0 ? `${wholeMs / 1000}s` : `${wholeMs}ms`;
 }

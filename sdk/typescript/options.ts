@@ -7,12 +7,9 @@ export interface ListOptions {
   readonly labels?: Readonly<Record<string, string>> | undefined;
 }
 
-export const unknownOptions = (options: object, known: readonly string[]): string[] =>
-  Object.keys(options).filter((name) => !known.includes(name));
-
 /** JavaScript callers get no type errors, and a misspelled option would otherwise have no effect. @throws TypeError */
 export function rejectUnknownOptions(options: object, known: readonly string[]): void {
-  const [unexpected] = unknownOptions(options, known);
+  const unexpected = Object.keys(options).find((name) => !known.includes(name));
   if (unexpected !== undefined)
     throw new TypeError(`unknown option "${unexpected}"; the options are ${known.join(", ")}`);
 }

@@ -98,7 +98,7 @@ test.concurrent.each(terminations)("termination mode %s ends the processes of a 
 test.concurrent.each([
   ["idle", { idleTimeoutSeconds: 4 }],
   ["lease", { leaseTimeoutSeconds: 4 }],
-  ["run", { timeoutMs: 6000 }],
+  ["run", { timeoutSeconds: 6 }],
 ])("the %s timeout ends the processes of a session", async (name, options) => {
   (await sessionWithDaemons(name, options)).disconnect();
   await expectEnd(name, "Timeout");

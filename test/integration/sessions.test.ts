@@ -124,7 +124,7 @@ test("a connection that breaks again and again loses nothing, and nothing runs t
 
 test("a program that was paused for a slow reader resumes when the reader does", async () => {
   await using session = await open();
-  const command = session.spawn(["head", "-c", "4000000", "/dev/zero"], { timeoutMs: 20_000 });
+  const command = session.spawn(["head", "-c", "4000000", "/dev/zero"], { timeoutSeconds: 20 });
   let bytes = 0;
   for await (const { data } of command.output) {
     bytes += data.byteLength;
@@ -226,7 +226,7 @@ test("a client cannot exceed the agent's limit on running operations", async () 
 
 test("a command ends when it is aborted or times out", async () => {
   await using session = await open();
-  await expect(session.exec("sleep 100", { timeoutMs: 50 })).rejects.toMatchObject({ reason: "TimedOut" });
+  await expect(session.exec("sleep 100", { timeoutSeconds: 0.05 })).rejects.toMatchObject({ reason: "TimedOut" });
   const abort = new AbortController();
   const sleeping = session.exec("sleep 100", { signal: abort.signal });
   abort.abort(new Error("enough"));

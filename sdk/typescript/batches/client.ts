@@ -111,6 +111,8 @@ export function batchClient({ context, once, route }: ClientDeps): BatchClient {
   const get = (name: string) => withArchive(client).of(batches).get({ name, namespace });
 
   async function submit(items: Items, work: BatchWork, options: MapOptions, needsResults = false) {
+    if (areFiles(items)) rejectUnknownOptions(items, ["files", "baseDir"]);
+
     const { key = random.uuid(), signal, outputDir } = options;
     const list =
       typeof items === "number"

@@ -8,6 +8,7 @@ import { TransportError } from "#kube/transport.ts";
 import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { preferGateway } from "#sdk/functions/call-routes.ts";
+import { rejectUnknownOptions } from "#sdk/options.ts";
 import { runExecutionKind } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
@@ -18,8 +19,9 @@ import { createWorkflowRun, workflowRunExecutionKind } from "#sdk/workflows/hand
 import { systemClock } from "#system/clock.ts";
 import { systemRandom } from "#system/random.ts";
 import { type ClusterChoice, currentSearchContext, openConnection } from "./connection.ts";
-import { type CreateOptions, metadataOf } from "./create-options.ts";
+import { type CreateOptions, createOptionNames, metadataOf } from "./create-options.ts";
 import { createHandle, type Handle } from "./handle.ts";
+import { checkingOptions } from "./resource-client.ts";
 import { type RetrySettings, retrying, retryTimeoutOf } from "./retrying.ts";
 import { apiServerRoute } from "./route.ts";
 
@@ -71,7 +73,9 @@ export interface Cluster extends KruntimesClient {
  *
  * @throws NoClusterError if no cluster is configured
  */
-export async function connect({ namespace, ...choice }: ConnectOptions = {}): Promise<Cluster> {
+export async function connect(options: ConnectOptions = {}): Promise<Cluster> {
+  rejectUnknownOptions(options, ["kubeconfig", "context", "namespace", "retryTimeoutSeconds"]);
+  const { namespace, ...choice } = options;
   const retryTimeoutMs = retryTimeoutOf(choice);
   const connection = openConnection(choice, currentSearchContext());
   const { client, server } = connection;
@@ -96,6 +100,7 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     ...kruntimesClient({ context: retried, once: context, route }, sessions, close),
     server,
     async createRun(spec, options = {}) {
+      rejectUnknownOptions(options, createOptionNames);
       options.signal?.throwIfAborted();
       const { metadata } = await createRun({ metadata: metadataOf("run-", options), spec }, context);
       return createHandle(runExecutionKind, metadata.name, context, options.signal);
@@ -103,6 +108,7 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     run: (name) => createHandle(runExecutionKind, name, context),
     session: (name) => connectSession(name, sessions),
     async createWorkflowRun(spec, options = {}) {
+      rejectUnknownOptions(options, createOptionNames);
       options.signal?.throwIfAborted();
       const prefix = `${spec.workflowRef?.name ?? "workflow"}-`;
       const { metadata } = await createWorkflowRun({ metadata: metadataOf(prefix, options), spec }, context);
@@ -115,6 +121,6 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
       return createHandle(workflowRunExecutionKind, metadata.name, { ...context, client: pinned }, options.signal);
     },
     workflowRun: (name) => createHandle(workflowRunExecutionKind, name, archived),
-    of: (resource) => client.of(resource),
+    of: (resource) => checkingOptions(client.of(resource)),
   };
 }

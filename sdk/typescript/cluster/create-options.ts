@@ -20,3 +20,5 @@ export function metadataOf(
   const named = name === undefined ? { generateName: prefix } : { name };
   return { ...named, ...(labels && { labels }), ...(annotations && { annotations }) };
 }
+
+export const createOptionNames = ["name", "labels", "annotations", "signal"] as const;

@@ -5,6 +5,8 @@ import { watchObject } from "#kube/watch-object.ts";
 import { type ArtifactEntry, ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { logOptionNames } from "#sdk/logs/log-lines.ts";
+import { rejectUnknownOptions } from "#sdk/options.ts";
 
 /** A finished Run or WorkflowRun, whose `status` is always set. */
 export type Ended<T extends { status?: unknown }> = T & { readonly status: NonNullable<T["status"]> };
@@ -112,17 +114,24 @@ export function createHandle<T extends KubeObject & { status?: unknown }>(
     get,
     cancel,
     artifacts,
-    async wait({ signal, onChange } = {}) {
-      const options = { until: kind.hasEnded, ...(signal && { signal }), ...(onChange && { onChange }) };
-      const ended = watchObject(kind.resource, ref, options, context);
+    async wait(options = {}) {
+      rejectUnknownOptions(options, ["signal", "onChange"]);
+      const { signal, onChange } = options;
+      const watch = { until: kind.hasEnded, ...(signal && { signal }), ...(onChange && { onChange }) };
+      const ended = watchObject(kind.resource, ref, watch, context);
       const object = await (cancellation === undefined ? ended : Promise.race([ended, cancellation.failed]));
       if (object === undefined) throw signal?.reason;
 
       cancellation?.release();
       return object as Ended<T>;
     },
-    logs: (options = {}) => kind.logs(name, context, options),
-    async download(artifact, { to, overwrite = false, signal } = {}) {
+    logs(options = {}) {
+      rejectUnknownOptions(options, logOptionNames);
+      return kind.logs(name, context, options);
+    },
+    async download(artifact, options = {}) {
+      rejectUnknownOptions(options, ["to", "overwrite", "signal"]);
+      const { to, overwrite = false, signal } = options;
       const entry = pick(await artifacts(), artifact, name);
       const isPacked = entry.ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(entry.name);
       const path = to ?? `${entry.name}${isPacked ? ".tar.gz" : ""}`;

@@ -13,12 +13,8 @@ export interface RetrySettings {
   readonly retryTimeoutSeconds?: number | undefined;
 }
 
-/** @throws TypeError or RangeError if the options are invalid */
-export function retryTimeoutOf(options: RetrySettings & { readonly retryTimeoutMs?: number | undefined }): number {
-  const ms = millisecondsOf(options, "retryTimeout") ?? 120_000;
-  if (!(ms >= 0)) throw new RangeError(`retryTimeoutMs must be 0 or more, but it is ${ms}`);
-  return ms;
-}
+/** @throws RangeError if the timeout is invalid */
+export const retryTimeoutOf = (options: RetrySettings): number => millisecondsOf(options, "retryTimeout") ?? 120_000;
 
 /**
  * Returns a context that repeats requests. Use it only for requests that are safe to repeat. Streams are not repeated.

@@ -18,7 +18,7 @@ import { readRunLog } from "#sdk/runs/handle.ts";
 import { prepareSource } from "#sdk/source/source.ts";
 import type { Route } from "../client-deps.ts";
 import { throwCallError } from "./call-error.ts";
-import { type CodeReader, type FunctionCode, specOfCode } from "./code.ts";
+import { type CodeReader, type FunctionCode, functionCodeNames, specOfCode } from "./code.ts";
 import { type DeployOptions, deployFunction } from "./deploy.ts";
 import type { CallOptions, CallRoute } from "./functions.ts";
 import { type FunctionInfo, functionInfoOf } from "./info.ts";
@@ -114,6 +114,10 @@ export interface FunctionRoute extends Pick<Route, "logContext" | "upload"> {
   readonly calls: CallRoute;
 }
 
+const rolloutOptionNames = ["timeoutSeconds", "signal", "onChange"];
+const deployOptionNames = ["replicas", "minReplicas", "maxReplicas", "onWarning", ...rolloutOptionNames];
+const callOptionNames = ["id", "contentType", "accept", "signal"];
+
 export function functionClient(route: FunctionRoute, namespace: string): FunctionClient {
   const { functions: backend, calls } = route;
   async function rollOut(options: RolloutOptions, change: () => Promise<FunctionResource>) {
@@ -127,6 +131,9 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
     deleteFunction: backend.deleteFunction,
     async deployFunction(name, code, rawOptions = {}) {
       const options = rawOptions instanceof AbortSignal ? { signal: rawOptions } : rawOptions;
+      rejectUnknownOptions(options, deployOptionNames);
+      if ("from" in code) rejectUnknownOptions(code, functionCodeNames);
+
       const { signal } = options;
       signal?.throwIfAborted();
       millisecondsOf(options, "timeout");
@@ -140,17 +147,26 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
           : withRunDefaults(code);
       return functionInfoOf(await backend.deploy(name, spec, options));
     },
-    callFunction: (name, input, options) =>
-      callWithValue(calls, { namespace, name }, input, options).catch(throwCallError),
-    async *streamFunction(name, input, options) {
+    async callFunction(name, input, options = {}) {
+      rejectUnknownOptions(options, callOptionNames);
+      return callWithValue(calls, { namespace, name }, input, options).catch(throwCallError);
+    },
+    async *streamFunction(name, input, options = {}) {
+      rejectUnknownOptions(options, callOptionNames);
       try {
         yield* streamValues(calls, { namespace, name }, input, options);
       } catch (error) {
         throwCallError(error);
       }
     },
-    scaleFunction: (name, options) => rollOut(options, () => backend.scale(name, options)),
-    rollbackFunction: (name, options = {}) => rollOut(options, () => backend.rollback(name, options.revision)),
+    async scaleFunction(name, options) {
+      rejectUnknownOptions(options, deployOptionNames);
+      return rollOut(options, () => backend.scale(name, options));
+    },
+    async rollbackFunction(name, options = {}) {
+      rejectUnknownOptions(options, ["revision", ...rolloutOptionNames]);
+      return rollOut(options, () => backend.rollback(name, options.revision));
+    },
     async *functionLogs(name, options = {}) {
       rejectUnknownOptions(options, logOptionNames);
       for await (const item of readLog(name, route.logContext(), options)) yield logLineOf(item);

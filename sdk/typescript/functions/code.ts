@@ -37,6 +37,21 @@ export interface FunctionCode extends ResourceOptions {
   readonly limits?: NonNullable<RunSpec["resources"]>["limits"] | undefined;
 }
 
+export const functionCodeNames: readonly (keyof FunctionCode)[] = [
+  "from",
+  "handler",
+  "runtime",
+  "ref",
+  "gitSecret",
+  "env",
+  "removeEnv",
+  "parallelism",
+  "callTimeoutSeconds",
+  "callTimeout",
+  "requests",
+  "limits",
+];
+
 /** The code of a function cannot be deployed. The message explains what to change. */
 export class FunctionCodeError extends Error {
   override readonly name = "FunctionCodeError";

@@ -70,9 +70,9 @@ test.each([
   [302, "no upstream before a login"],
 ])("a %i from a proxy is not mistaken for a task or a function response", async (code, body) => {
   const { url } = await serve([code, {}, body], [code, {}, body]);
-  await using client = connectGateway({ url, token: "secret", retryTimeoutMs: 0 });
+  await using client = connectGateway({ url, token: "secret", retryTimeoutSeconds: 0 });
   const error = { name: "StatusError", code, message: expect.stringContaining("no upstream") };
-  await expect(client.wait("a")).rejects.toMatchObject(error);
+  await expect(client.waitForTask("a")).rejects.toMatchObject(error);
   await expect(client.callFunction("f")).rejects.toMatchObject(error);
 });
 
@@ -166,28 +166,38 @@ test("aborting between two submissions cancels the task that the first may have 
 
 test("closing the client ends its retries", async () => {
   const { client, requests } = await serve([503, { "retry-after": "100" }, ""]);
-  const waiting = expect(client.wait("a")).rejects.toThrow("was closed");
+  const waiting = expect(client.waitForTask("a")).rejects.toThrow("was closed");
   await expect.poll(() => requests.length).toBe(1);
   await client.close();
   await waiting;
 });
 
+const artifactRefs = [{ name: "f", type: "File", sizeBytes: 6, digest: `sha256:${sha256("abcdef")}` }];
+const runWithArtifact: Responder = [
+  200,
+  { "content-type": "application/json" },
+  JSON.stringify({ metadata: { name: "a", namespace: "default" }, spec: {}, status: { artifactRefs } }),
+];
+
 test("a download continues after a broken connection and after a response that ends early", async () => {
   const directory = await mkdtemp(`${tmpdir()}/krt-download-`);
   onTestFinished(() => rm(directory, { recursive: true }));
-  const { client } = await serve(truncated("ab"), [200, {}, "abcd"], [200, { etag: 'W/"other"' }, "abcdef"]);
-  const artifacts = [{ name: "f", type: "File", sizeBytes: 6, digest: `sha256:${sha256("abcdef")}` }] as const;
-  await client.download({ name: "a", artifacts }, "f", `${directory}/f`);
+  const { client } = await serve(
+    runWithArtifact,
+    truncated("ab"),
+    [200, {}, "abcd"],
+    [200, { etag: 'W/"other"' }, "abcdef"],
+  );
+  await client.downloadTaskArtifact("a", "f", `${directory}/f`);
   expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
 });
 
 test("a download requests only the missing bytes, and continues for as long as it makes progress", async () => {
   const directory = await mkdtemp(`${tmpdir()}/krt-download-`);
   onTestFinished(() => rm(directory, { recursive: true }));
-  const { url, requests } = await serve([200, {}, "ab"], [206, {}, "cd"], [206, {}, "ef"]);
-  await using client = connectGateway({ url, token: "secret", retryTimeoutMs: 0 });
-  const artifacts = [{ name: "f", type: "File", sizeBytes: 6, digest: `sha256:${sha256("abcdef")}` }] as const;
-  await client.download({ name: "a", artifacts }, "f", `${directory}/f`);
+  const { url, requests } = await serve(runWithArtifact, [200, {}, "ab"], [206, {}, "cd"], [206, {}, "ef"]);
+  await using client = connectGateway({ url, token: "secret", retryTimeoutSeconds: 0 });
+  await client.downloadTaskArtifact("a", "f", `${directory}/f`);
   expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
-  expect(requests.map(({ headers }) => headers.range)).toEqual([undefined, "bytes=2-", "bytes=4-"]);
+  expect(requests.map(({ headers }) => headers.range)).toEqual([undefined, undefined, "bytes=2-", "bytes=4-"]);
 });

@@ -1,10 +1,9 @@
-import type { Task } from "#api/gateway/api.ts";
 import { createUserClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { failure, StatusError } from "#kube/transport.ts";
 import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
 import { type RetrySettings, retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { rejectUnknownOptions } from "#sdk/options.ts";
 import { systemClock as clock } from "#system/clock.ts";
 import { systemRandom as random } from "#system/random.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
@@ -21,31 +20,20 @@ export interface GatewayOptions extends GatewayAddress, RetrySettings {
   readonly token: string | (() => string | Promise<string>);
   /** The namespace of the tasks, workflows, functions and sessions. Default: `default`. */
   readonly namespace?: string | undefined;
-  /** The timeout in milliseconds. @deprecated Use `retryTimeoutSeconds`. */
-  readonly retryTimeoutMs?: number | undefined;
 }
 
 /**
  * A client that uses only the Runtime Gateway. Requests use the permissions of the token's user. The gateway does not
  * serve logs, so use `connect()` to read them.
  */
-export interface GatewayClient extends KruntimesClient {
-  /** Waits for a task, or a session that you have closed, to finish. @deprecated Use `waitForTask`. */
-  wait(name: string, signal?: AbortSignal): Promise<Task>;
-  /**
-   * Downloads an artifact to `path`, replacing any existing file. The file appears only after the download is verified.
-   *
-   * @throws ArtifactDamagedError if the size or digest does not match
-   * @deprecated Use `downloadTaskArtifact`.
-   */
-  download(task: Pick<Task, "name" | "artifacts">, artifact: string, path: string): Promise<void>;
-}
+export interface GatewayClient extends KruntimesClient {}
 
 /**
  * Returns a client for the Runtime Gateway at a URL. Use it in programs that have a token but no kubeconfig. This
  * function does not send a request.
  */
 export function connectGateway(options: GatewayOptions): GatewayClient {
+  rejectUnknownOptions(options, ["url", "ca", "token", "namespace", "retryTimeoutSeconds"]);
   const { token, namespace = "default", ...address } = options;
   const retryTimeoutMs = retryTimeoutOf(options);
   const headers = async () => ({
@@ -53,7 +41,6 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
   });
   const gateway = new Gateway(address, async () => ({ headers: await headers() }), clock);
   const tasks = new TaskApi({ gateway, namespace, retryTimeoutMs, clock, random });
-  const { at } = tasks;
   const route = gatewayRoute(gateway, tasks, namespace);
   // The gateway serves some of the API server's paths. With `credentialsMs: 0`, every request gets the current token.
   const credentials = async () => ({ headers: await headers(), tls: { ca: address.ca } });
@@ -63,15 +50,5 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
   const close = async () => void (await Promise.all([gateway.close(), transport.close()]));
   const sessions = gatewaySessions({ tasks, context: retried, address, headers });
 
-  return {
-    ...kruntimesClient({ context: retried, once: context, route }, sessions, close),
-    wait: route.waitForTask,
-    async download({ name, artifacts }, artifact, path) {
-      const ref = artifacts.find((one) => one.name === artifact);
-      if (ref === undefined)
-        throw new StatusError(failure(404, "NotFound", `task ${name} has no artifact ${artifact}`));
-
-      await tasks.download(at`/tasks/${name}/artifacts/${artifact}`, ref, path);
-    },
-  };
+  return kruntimesClient({ context: retried, once: context, route }, sessions, close);
 }

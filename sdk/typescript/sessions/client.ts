@@ -5,7 +5,7 @@ import { modeOf, unfinishedRuns } from "#api/runs/spec.ts";
 import { listAll } from "#kube/client.ts";
 import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
 import { getSessionRun, requireOpen, sessionInfoOf } from "./info.ts";
-import { type OpenSessionOptions, openOnRoute } from "./open.ts";
+import { type OpenSessionOptions, openOnRoute, openSessionOptionNames } from "./open.ts";
 import { checkOpeningOptions, type OpeningOptions, openingOptionNames, waitForSession } from "./opening.ts";
 import { resumeRun } from "./pausing.ts";
 import { type ClientSession, connectSession, leaveOpen, type SessionRoute } from "./session.ts";
@@ -59,7 +59,10 @@ export interface SessionClient<S extends ClientSession = ClientSession> {
 export function sessionClient<S extends ClientSession>(route: SessionRoute<S>): SessionClient<S> {
   const { context } = route;
   return {
-    openSession: (options) => openOnRoute(options, route),
+    async openSession(options) {
+      rejectUnknownOptions(options, openSessionOptionNames);
+      return openOnRoute(options, route);
+    },
     async joinSession(name, options = {}) {
       rejectUnknownOptions(options, openingOptionNames);
       const run = await getSessionRun(name, context);

@@ -9,6 +9,7 @@ import type { ProcessInfo, SignalName } from "#api/sessions/processes.ts";
 import { readAll } from "#files/bytes.ts";
 import type { Random } from "#system/ports.ts";
 import { millisecondsOf } from "../durations.ts";
+import { rejectUnknownOptions } from "../options.ts";
 import type { SessionConnection } from "./connection.ts";
 import { OperationFailedError, withOutput } from "./errors.ts";
 import { codeInterpreter } from "./remote-code.ts";
@@ -16,13 +17,14 @@ import { fileMethods } from "./remote-files.ts";
 import { bytesOf } from "./remote-input.ts";
 import type { RemoteOperation } from "./remote-operation.ts";
 import type { CommandOptions, Content, OutputPiece, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
-import { warnAboutUnknownOptions } from "./unknown-options.ts";
 
 /**
  * The maximum output that {@link Sandbox.exec} buffers, in bytes. More output is an error. {@link Sandbox.spawn} has no
  * limit.
  */
 const maxOutputBytes = 64 * 1024 * 1024;
+
+const commandOptionNames = ["directory", "env", "input", "shell", "timeoutSeconds", "signal", "id"];
 
 /** Implements a session's operations over its connection, through either the API server or the gateway. */
 export class ConnectedSession implements Sandbox {
@@ -50,7 +52,9 @@ export class ConnectedSession implements Sandbox {
     this.#drain = drain;
   }
 
-  async exec(command: string | readonly string[], { input, ...options }: CommandOptions = {}) {
+  async exec(command: string | readonly string[], options: CommandOptions = {}) {
+    rejectUnknownOptions(options, commandOptionNames);
+    const { input } = options;
     const operation = this.#beginCommand(command, { ...options, input: input !== undefined });
     if (input !== undefined) this.#feed(operation, input);
 
@@ -77,14 +81,13 @@ export class ConnectedSession implements Sandbox {
   }
 
   spawn(command: string | readonly string[], options: SpawnOptions = {}): SessionCommand {
+    rejectUnknownOptions(options, [...commandOptionNames, "terminal", "background"]);
     return this.#command(this.#beginCommand(command, options));
   }
 
   #beginCommand(command: string | readonly string[], options: SpawnOptions): RemoteOperation {
-    const { timeoutMs: _, timeoutSeconds: __, ...others } = options;
-    const { directory, env, signal, input, terminal, background, shell, id, ...unknown } = others;
+    const { directory, env, signal, input, terminal, background, shell, id } = options;
     const timeoutMs = millisecondsOf(options, "timeout");
-    warnAboutUnknownOptions(unknown);
     signal?.throwIfAborted();
     const content = {
       ...programOf(command, shell),
@@ -119,6 +122,7 @@ export class ConnectedSession implements Sandbox {
   }
 
   async *readStream(path: string, range: { readonly offset?: number; readonly length?: number } = {}) {
+    rejectUnknownOptions(range, ["offset", "length"]);
     const operation = this.#begin({ readFile: { path, ...range } });
     try {
       for await (const { data } of operation.output()) yield data;
@@ -129,6 +133,7 @@ export class ConnectedSession implements Sandbox {
   }
 
   async writeFile(path: string, content: Content, options: { readonly mode?: number; readonly append?: boolean } = {}) {
+    rejectUnknownOptions(options, ["mode", "append"]);
     await this.#upload({ writeFile: { path, ...options } }, content);
   }
 

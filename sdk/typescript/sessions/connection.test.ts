@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { PassThrough } from "node:stream";
-import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { failure, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
 import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
@@ -203,7 +203,7 @@ test("a command gets its options, separates its output by stream, and ends on a 
   const { result } = sandbox().spawn(long, { id: "left", signal: abortController.signal });
   abortController.abort(new Error("enough"));
   expect(await after(100, result)).toBe("enough");
-  expect(await after(100, sandbox().spawn(long, { id: "late", timeoutMs: 50 }).result)).toContain(
+  expect(await after(100, sandbox().spawn(long, { id: "late", timeoutSeconds: 0.05 }).result)).toContain(
     "exceeded its timeout",
   );
 });
@@ -254,7 +254,7 @@ test("a command that is aborted before it could be sent never begins", async () 
 test("a signal shared by many commands does not retain finished commands", async () => {
   const { signal } = new AbortController();
   const box = sandbox();
-  const results = [5, 1e9].map((durationMs) => box.exec(shell({ durationMs }), { signal, timeoutMs: 50 }));
+  const results = [5, 1e9].map((durationMs) => box.exec(shell({ durationMs }), { signal, timeoutSeconds: 0.05 }));
   await after(1000, Promise.allSettled(results));
   expect(getEventListeners(signal, "abort")).toEqual([]);
 });
@@ -268,7 +268,7 @@ test("the result of a command has a signal only when one ended it", async () => 
 test("the error of a command that times out or loses its session has the output so far", async () => {
   const stuck = shell({ durationMs: 1e9, output: [{ data: "out" }, { stream: "stderr", data: "err" }] });
   const timedOut = sandbox()
-    .exec(stuck, { id: "a", timeoutMs: 50 })
+    .exec(stuck, { id: "a", timeoutSeconds: 0.05 })
     .catch((error: unknown) => error);
   expect(await after(100, timedOut)).toMatchObject({ reason: "TimedOut", stdout: "out", stderr: "err" });
   const ended = sandbox()
@@ -331,14 +331,6 @@ test("the shell option runs a command string in that shell, and is rejected for 
   await after(10, sandbox().exec(script, { shell: "zsh" }));
   expect(fixture.started).toMatchObject([{ args: ["zsh", "-c", script] }]);
   await expect(sandbox().exec(["true"], { shell: "zsh" })).rejects.toThrow("only to a command string");
-});
-
-test("an unknown option prints one warning that names the right option", async () => {
-  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const options = { env: {}, cwd: "d" };
-  for (const id of ["a", "b"]) await after(10, sandbox().exec(shell({ durationMs: 1 }), { ...options, id }));
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/"cwd"; use "directory"/)]]);
 });
 
 test("a server error after a long move does not end the connection", async () => {

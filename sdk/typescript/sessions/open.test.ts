@@ -6,7 +6,7 @@ test("options override the spec, and omitted values are left to the cluster", ()
   const spec = { priority: 1, env: [{ name: "A", value: "1" }], mode: { session: { queueSize: 5, parallelism: 9 } } };
   const limits = { parallelism: 2, idleTimeoutSeconds: 3, leaseTimeoutSeconds: 4 };
   expect(
-    sessionRun({ runtime: "bash", spec, env: { B: "2" }, isolation: "Pod", timeoutMs: 60_000, ...limits }).spec,
+    sessionRun({ runtime: "bash", spec, env: { B: "2" }, isolation: "Pod", timeoutSeconds: 60, ...limits }).spec,
   ).toEqual({
     runtime: "bash",
     priority: 1,

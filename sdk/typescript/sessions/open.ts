@@ -12,6 +12,7 @@ import {
   finishOpening,
   type NewSession,
   type OpeningOptions,
+  openingOptionNames,
   type SessionStatus,
 } from "./opening.ts";
 import { type ClientSession, connectSession, type Session, type SessionRoute } from "./session.ts";
@@ -33,8 +34,6 @@ export interface OpenSessionOptions extends CreateOptions, OpeningOptions, Resou
    * limit.
    */
   readonly timeoutSeconds?: number | undefined;
-  /** The timeout in milliseconds. @deprecated Use `timeoutSeconds`. */
-  readonly timeoutMs?: number | undefined;
   /** Set this to `Pod` to run the session on an isolated Pod, which is deleted when the session ends. */
   readonly isolation?: "Pod" | undefined;
   /** The name of a snapshot whose files the session starts with. */
@@ -44,6 +43,25 @@ export interface OpenSessionOptions extends CreateOptions, OpeningOptions, Resou
   /** Additional fields for the spec of the session's Run. */
   readonly spec?: Partial<RunSpec> | undefined;
 }
+
+export const openSessionOptionNames: readonly (keyof OpenSessionOptions)[] = [
+  "runtime",
+  "name",
+  "labels",
+  "annotations",
+  "env",
+  "parallelism",
+  "idleTimeoutSeconds",
+  "leaseTimeoutSeconds",
+  "timeoutSeconds",
+  "isolation",
+  "snapshot",
+  "pauseOnDrain",
+  "requests",
+  "limits",
+  "spec",
+  ...openingOptionNames,
+];
 
 /** Builds the Run for a session. */
 export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {

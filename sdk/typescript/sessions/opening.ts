@@ -20,8 +20,6 @@ export interface OpeningOptions {
   readonly signal?: AbortSignal | undefined;
   /** How many seconds to wait for the session to become ready. Default: no limit. */
   readonly openTimeoutSeconds?: number | undefined;
-  /** The timeout in milliseconds. @deprecated Use `openTimeoutSeconds`. */
-  readonly openTimeoutMs?: number | undefined;
   /**
    * Called when the session has to wait, and whenever the reason changes. Default: print a warning to standard error.
    */
@@ -57,7 +55,7 @@ export function onNewReason(name: string, report: (waiting: SessionWaiting) => v
   };
 }
 
-export const openingOptionNames = ["signal", "openTimeoutSeconds", "openTimeoutMs", "onWaiting"] as const;
+export const openingOptionNames = ["signal", "openTimeoutSeconds", "onWaiting"] as const;
 
 /** @throws RangeError for a timeout that a timer cannot hold */
 export function checkOpeningOptions(options: OpeningOptions): void {
@@ -65,11 +63,9 @@ export function checkOpeningOptions(options: OpeningOptions): void {
   const ms = millisecondsOf(options, "openTimeout");
   if (ms === undefined || (ms > 0 && ms < 2 ** 31)) return;
 
-  const problem =
-    options.openTimeoutMs === undefined
-      ? `openTimeoutSeconds is ${options.openTimeoutSeconds}; use a positive number of at most 24 days`
-      : `openTimeoutMs is ${ms}; use 1 to ${2 ** 31 - 1}`;
-  throw new RangeError(`${problem}, or omit it to wait without a limit`);
+  throw new RangeError(
+    `openTimeoutSeconds is ${options.openTimeoutSeconds}; use a positive number of at most 24 days, or omit it to wait without a limit`,
+  );
 }
 
 /**

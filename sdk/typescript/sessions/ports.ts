@@ -3,6 +3,7 @@ import { maxPort, portProtocol } from "#api/sessions/port-protocol.ts";
 import type { PortRequest } from "#api/sessions/ports.ts";
 import { connectPort } from "#kube/port-stream.ts";
 import type { MessageSocket } from "#kube/transport.ts";
+import { rejectUnknownOptions } from "#sdk/options.ts";
 import type { Clock } from "#system/ports.ts";
 import { withReaderHeartbeat } from "./heartbeat.ts";
 import { listenAndForward, type PortForward } from "./port-forward.ts";
@@ -64,12 +65,16 @@ export function portMethods({ open, get, disconnected, clock }: PortRoute): Sess
   }
 
   return {
-    async portUrl(port, { expiresInSeconds } = {}) {
+    async portUrl(port, options = {}) {
+      rejectUnknownOptions(options, ["expiresInSeconds"]);
+      const { expiresInSeconds } = options;
       checkPort("port", port, 1);
       const query = expiresInSeconds === undefined ? "" : `?expiresInSeconds=${encodeURIComponent(expiresInSeconds)}`;
       return get(`/ports/${port}${query}`);
     },
-    async forwardPort(port, { localPort = 0, onError = () => {} } = {}) {
+    async forwardPort(port, options = {}) {
+      rejectUnknownOptions(options, ["localPort", "onError"]);
+      const { localPort = 0, onError = () => {} } = options;
       checkPort("port", port, 1);
       checkPort("localPort", localPort, 0);
       disconnected.throwIfAborted();

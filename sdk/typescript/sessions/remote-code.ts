@@ -23,7 +23,7 @@ const nameOf = (context: CodeContext | string) => (typeof context === "string" ?
 export function codeInterpreter(
   begin: (content: SessionOperation, signal?: AbortSignal) => RemoteOperation,
 ): CodeInterpreter {
-  // Unknown options are passed on, so that the session rejects them by name. Encoding drops undefined values.
+  // Encoding drops undefined values.
   const send = (name: keyof SessionOperation, fields: object, signal?: AbortSignal) =>
     begin({ [name]: fields }, signal);
   const manage = (name: keyof SessionOperation, context: CodeContext | string): Promise<SessionResult> =>
@@ -38,7 +38,10 @@ export function codeInterpreter(
       const operation = send("runCode", { ...request, timeoutMs: ms && Math.ceil(ms) }, signal);
       return collect(operation, { signal, onStdout, onStderr, onResult });
     },
-    createContext: async (options = {}) => (await send("createContext", options).result).context as CodeContext,
+    async createContext(options = {}) {
+      rejectUnknownOptions(options, ["name", "language", "directory", "env"]);
+      return (await send("createContext", options).result).context as CodeContext;
+    },
     listContexts: async () => (await send("listContexts", {}).result).contexts ?? [],
     restartContext: async (context = "python") => void (await manage("restartContext", context)),
     removeContext: async (context) => void (await manage("removeContext", context)),

@@ -23,8 +23,6 @@ export interface CommandOptions {
   readonly shell?: string | undefined;
   /** Timeout in seconds, including the time in the queue. Default: the session's `operationTimeout`. */
   readonly timeoutSeconds?: number | undefined;
-  /** The same timeout in milliseconds. Set only one of the two. @deprecated Use `timeoutSeconds`. */
-  readonly timeoutMs?: number | undefined;
   /** Aborting this signal cancels the command. */
   readonly signal?: AbortSignal | undefined;
   /**

@@ -13,7 +13,7 @@ import { checkKey, type SubmitOptions, submitOptionNames } from "#sdk/cluster/cr
 import type { LogOptions } from "#sdk/cluster/handle.ts";
 import { type WaitForOptions, WaitTimeoutError, waitOptionNames, withTimeout } from "#sdk/cluster/wait.ts";
 import { logLineOf, logOptionNames } from "#sdk/logs/log-lines.ts";
-import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions, unknownOptions } from "#sdk/options.ts";
+import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
 import { readRunLog } from "#sdk/runs/handle.ts";
 import { cancelRun } from "#sdk/runs/runs.ts";
 import { runSpecOf, TaskFailedError, type TaskSpec, taskOf } from "./task.ts";
@@ -78,10 +78,8 @@ export function taskClient({ context, route }: ClientDeps): TaskClient {
 
   return {
     async runTask(task, options = {}) {
+      rejectUnknownOptions(options, runOptionNames);
       const { check, signal } = options;
-      // Throwing would break programs that have always passed additional properties.
-      for (const name of unknownOptions(options, runOptionNames))
-        console.warn(`kruntimes: ignoring the unknown option "${name}" of runTask`);
       signal?.throwIfAborted();
       const { name } = await submit(task, options);
       const finishedTask = await route

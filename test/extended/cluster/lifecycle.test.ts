@@ -103,7 +103,7 @@ async function expectGatewayTrusted(port: number): Promise<void> {
   await expect.poll(async () => (await findGateway(adminClient())).ca, polling).toContain("BEGIN CERTIFICATE");
   using _ = await forward("gateway", port);
   await using client = connectGateway({ ...(await findGateway(adminClient())), token: "invalid" });
-  await expect(client.wait("any")).rejects.toMatchObject({ code: 401 });
+  await expect(client.waitForTask("any")).rejects.toMatchObject({ code: 401 });
 }
 
 test("cert-manager issues the certificates and reissues a deleted one", async () => {

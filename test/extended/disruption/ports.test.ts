@@ -34,7 +34,7 @@ test("the permission to use a session is enough to forward a port and to get a U
   await using cluster = await connect({ kubeconfig: inject("kubeconfig"), namespace });
   await using session = await cluster.openSession({ runtime: "bash", name: "web" });
   session.spawn(server, { background: true });
-  await session.exec("until (: < /dev/tcp/127.0.0.1/8000) 2> /dev/null; do sleep 0.1; done", { timeoutMs: 60_000 });
+  await session.exec("until (: < /dev/tcp/127.0.0.1/8000) 2> /dev/null; do sleep 0.1; done", { timeoutSeconds: 60 });
 
   const path = sessionPath(namespace, "web");
   const as = async (name: string, rule: object) => clientWithToken(await tokenWith(namespace, name, [rule])).transport;
