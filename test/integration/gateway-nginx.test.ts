@@ -63,7 +63,7 @@ const waitFor = (file: string) => `until [ -e ${file} ]; do sleep 0.05; done`;
 test("tasks, downloads and calls of the largest size work with the default settings", async () => {
   await using remote = connectBelow("/");
   const task = await remote.runTask(script("seq 100000 > $KRUNTIME_ARTIFACTS_DIR/page.html"));
-  await remote.download(task, "page.html", `${cluster.directory}/page.html`);
+  await remote.downloadTaskArtifact(task.name, "page.html", `${cluster.directory}/page.html`);
   expect(await readFile(`${cluster.directory}/page.html`, "utf8")).toMatch(/^1\n.*\n100000\n$/s);
   expect(await remote.callFunction("size", new Uint8Array(1024 * 1024))).toBe(1024 * 1024);
   await expect(remote.callFunction("missing")).rejects.toMatchObject({ code: 404, reason: "NotFound" });

@@ -218,14 +218,14 @@ test.each([
 test("the library needs only an address and a token for tasks, artifacts, functions and sessions", async () => {
   await using remote = connectGateway({ ...address, token });
   const task = await remote.runTask({ runtime: "bash", source: { inline: "echo made > $KRUNTIME_ARTIFACTS_DIR/a" } });
-  await remote.download(task, "a", `${cluster.directory}/a`);
+  await remote.downloadTaskArtifact(task.name, "a", `${cluster.directory}/a`);
   expect(await readFile(`${cluster.directory}/a`, "utf8")).toBe("made\n");
   expect(await remote.callFunction("echo", { a: 1 })).toEqual({ a: 1 });
   const session = await remote.openSession({ runtime: "bash" });
   await session.writeFile("file", "x".repeat(2_000_000));
   expect((await session.exec("wc -c < file")).stdout).toBe("2000000\n");
   await session.close();
-  expect((await remote.wait(session.name)).phase).toBe("Succeeded");
+  expect((await remote.waitForTask(session.name)).phase).toBe("Succeeded");
 });
 
 test("a session that finds no Pod reports why through the gateway, and its signal cancels it", async () => {
@@ -243,7 +243,7 @@ test("a session that finds no Pod reports why through the gateway, and its signa
     },
   });
   await expect(opening).rejects.toThrow("NoReadyPods");
-  expect((await remote.wait(name)).phase).toBe("Cancelled");
+  expect((await remote.waitForTask(name)).phase).toBe("Cancelled");
 });
 
 test("a browser connects to a session with its token as a subprotocol, and cannot connect without one", async () => {
