@@ -64,7 +64,7 @@ def test_a_command_string_runs_in_bash_or_in_the_given_shell(session: Session) -
 def test_a_path_object_works_and_a_wrong_argument_is_named(session: Session) -> None:
     session.write_file(Path("d/a.txt"), "x")
     assert (session.read_file(Path("d/a.txt")), session.list_files(Path("d"))) == (b"x", ["a.txt"])
-    invalid: list[dict[str, Any]] = [{"timeout": "5m"}, {"env": {"A": 1}}]
+    invalid: list[dict[str, Any]] = [{"timeout_seconds": "5m"}, {"env": {"A": 1}}]
     for arguments in invalid:
         with pytest.raises(TypeError, match=f"^{next(iter(arguments))}"):
             session.exec("true", **arguments)
