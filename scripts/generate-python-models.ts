@@ -68,7 +68,7 @@ function converted(schema: TSchema, json: string, depth = 0): string {
   return convertedItem === item ? json : `{${key}: ${convertedItem} for ${key}, ${item} in ${json}.items()}`;
 }
 
-/** A required list or map defaults to empty, so that the SDK also works with an older server that does not send it. */
+/** A required list or map defaults to empty, so that a program can construct a model without it, as in a test. */
 function defaultOf(schema: TSchema, isRequired: boolean): string | undefined {
   const isEmpty = isRequired || typeof schema.default === "object";
   if (isEmpty && schema.type === "array") return "()";

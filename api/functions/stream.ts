@@ -7,8 +7,8 @@
  */
 
 /**
- * A client sends this header to ask for frames. A response has the header if its body is framed; older agents never set
- * it.
+ * A client sends this header to ask for frames. A response has the header if its body is framed. Only a streamed
+ * response without a content encoding is framed.
  */
 export const framingHeader = "kruntimes-framing";
 export const framingVersion = "1";

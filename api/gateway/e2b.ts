@@ -10,7 +10,7 @@ export interface E2bKey {
 /** A sandbox ID begins with its namespace, and `PORT-ID` must fit into a DNS label of 63 characters. */
 export const maxE2bNamespaceLength = 36;
 
-/** Older SDKs accept only `e2b_` followed by hexadecimal digits. The key is not encrypted. */
+/** Older E2B SDKs accept only `e2b_` followed by hexadecimal digits. The key is not encrypted. */
 export const encodeE2bKey = ({ namespace, token }: E2bKey): string =>
   `e2b_${Buffer.from(`${namespace}:${token}`).toString("hex")}`;
 

@@ -103,15 +103,7 @@ export const clientMessages = {
     { id },
     Closed,
   ),
-  ...messages(
-    {
-      list: message("The server responds with `operations`.", {
-        id: Type.Optional(Type.Unknown({ description: "Has no effect.", deprecated: true })),
-      }),
-    },
-    {},
-    Closed,
-  ),
+  ...messages({ list: message("The server responds with `operations`.", {}) }, {}, Closed),
 };
 export type ClientMessage = (typeof clientMessages)[keyof typeof clientMessages]["static"];
 export const ClientMessage = Type.Unsafe<ClientMessage>({

@@ -45,7 +45,7 @@ export async function execInJob(
   }
 
   const settings = await readStepSettings({ owner, job, workspace, directory: flags.directory }, cluster);
-  const { step, spec, shared, workingDir, script, warnings, pathToTop } = settings;
+  const { step, spec, shared, workingDir, script, warnings } = settings;
   const metadata = {
     generateName: "exec-",
     labels: { [labels.exec]: owner.metadata.uid },
@@ -66,12 +66,7 @@ export async function execInJob(
     mode: { task: { ...program, args } },
     ...(flags.timeout !== undefined && { timeout: formatDuration(flags.timeout) }),
   };
-  const exitCode = await followRun(await createRun({ metadata, spec: task }, cluster), cluster);
-
-  // Scripts for release 0.4.0 expect a command to start at the top of the workspace.
-  if (exitCode !== 0 && pathToTop !== undefined)
-    env.err.write(`krt: to start at the top of the workspace, add \`--directory ${pathToTop}\`\n`);
-  return exitCode;
+  return followRun(await createRun({ metadata, spec: task }, cluster), cluster);
 }
 
 function selectJob({ metadata, status }: WorkflowRun, wanted: string | undefined): [string, JobStatus] {

@@ -1,5 +1,4 @@
 /** Finds the step of a job that `krt workflow exec` imitates, and copies the settings of its Run. */
-import { posix } from "node:path";
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { EnvVar, Run, RunSpec } from "#api/kinds/run.ts";
@@ -32,11 +31,6 @@ export interface StepSettings {
   readonly script: string | undefined;
   /** How the settings differ from the settings of the failed step. */
   readonly warnings: readonly string[];
-  /**
-   * The value of `--directory` that selects the top of the workspace. Undefined if the user chose the directory, or if
-   * the command starts there.
-   */
-  readonly pathToTop: string | undefined;
 }
 
 interface Step {
@@ -79,7 +73,6 @@ export async function readStepSettings(target: ExecTarget, cluster: ClusterConte
     workingDir: copied === undefined ? target.directory : copied.workingDir,
     script: copied?.script,
     warnings: [...substitutionWarnings(failed, chosen?.step), ...(copied?.warnings ?? [])],
-    pathToTop: target.directory === undefined ? copied?.pathToTop : undefined,
   };
 }
 
@@ -153,13 +146,8 @@ function copyOf({ step, run: { spec, status } }: StepRun, { directory, workspace
     workingDir: github === undefined ? workingDir : undefined,
     script: github?.script,
     warnings,
-    // As on GitHub, the repository is in the directory `NAME/NAME`.
-    pathToTop: request === undefined || request.native ? nativePathToTop(workingDir) : "../..",
   };
 }
-
-const nativePathToTop = (workingDir = "."): string | undefined =>
-  [".", "./"].includes(posix.normalize(workingDir)) ? undefined : ".";
 
 function withOptionalReference(variable: EnvVar): EnvVar {
   const { secretKeyRef, configMapKeyRef } = variable.valueFrom ?? {};

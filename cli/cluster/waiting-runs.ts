@@ -2,7 +2,6 @@ import { keyOf, objectKey } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
 import type { Client, ListOptions } from "#kube/resource.ts";
-import { StatusError } from "#kube/transport.ts";
 import { displayRunPhases } from "#sdk/workflows/display-phase.ts";
 import type { ListedTable } from "./list-table.ts";
 
@@ -19,11 +18,7 @@ export async function withDisplayPhases(
   if (!rows.some((cells) => cells[column] === "Running")) return { headers, rows };
 
   const selection = { namespace, labelSelector, fieldSelector: "status.completionTime=", limit: 500 };
-  const { items: running } = await listAll(client.of(workflowRuns), selection).catch((error: unknown) => {
-    // The CRDs of earlier releases do not support the field selector.
-    if (error instanceof StatusError && error.code === 400) return { items: [] };
-    throw error;
-  });
+  const { items: running } = await listAll(client.of(workflowRuns), selection);
   const phaseOf = displayRunPhases(running);
   const phases = new Map(running.map((run) => [keyOf(run), phaseOf(run)]));
 

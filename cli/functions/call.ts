@@ -128,8 +128,7 @@ async function call(
 /** Converts a failed call into a CliError. Other errors from the cluster remain StatusErrors. */
 function callError(name: string, error: unknown, invokedAs: string): unknown {
   if (error instanceof NoGatewayError) {
-    const advice =
-      "Upgrade kruntimes and set the Helm value runExtensionAPI.enabled=true, or set gateway.enabled=true.";
+    const advice = "Set the Helm value runExtensionAPI.enabled=true or gateway.enabled=true.";
     return new CliError(error.message, { advice, exitCode: exitCodes.rejected, cause: error });
   }
 

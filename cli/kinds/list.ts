@@ -69,7 +69,7 @@ export async function showList(
 
   const problem = text === undefined && namespace !== undefined ? await namespaceProblem(cluster) : undefined;
   if (problem !== undefined) throw problem;
-  // A kind with its own columns has always printed their headers, which scripts skip.
+  // A kind with its own columns prints their headers even without rows, because scripts skip the first line.
   if (text === undefined && format.as === "table" && kind.columns === undefined) {
     const where = namespace === undefined ? "in the cluster" : `in namespace ${namespace}`;
     env.err.write(`No ${isFiltered(flags) ? "matching " : ""}${kind.titles} found ${where}.\n`);

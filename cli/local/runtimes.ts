@@ -62,7 +62,7 @@ export async function provideRuntimes(
   await Promise.all(wanted.map((name) => waitForRuntime(name, { ...deps, namespace }, signal)));
 }
 
-/** The built-in Runtimes that 0.3.0 has stored in a state directory offer no memory. */
+/** Migrates stored data: the built-in Runtimes in a state directory of 0.3.0 offer no memory. */
 async function addMemory(client: Client, name: Name): Promise<void> {
   const { metadata, spec } = await client.of(runtimes).get({ name, namespace });
   const isBuiltIn = metadata.annotations?.[sharedCoresAnnotation] !== undefined;

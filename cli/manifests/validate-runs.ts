@@ -8,7 +8,6 @@ import { StatusError } from "#kube/transport.ts";
 import { beforeUpload, dryRunClient } from "#sdk/definitions/store.ts";
 import { asTrial, usedTemplates } from "#sdk/definitions/trial.ts";
 import { jsonBytes } from "#util/json.ts";
-import { CliError } from "../errors.ts";
 import type { SubmitDeps } from "./definitions.ts";
 import { requireUpdatable, runtimesThatResolve } from "./edited-runtimes.ts";
 import type { Manifest } from "./manifest.ts";
@@ -50,10 +49,6 @@ async function validate(run: ValidatedRun, plan: Plan, isTrial: boolean, deps: S
   // A policy can forbid trials and allow the regular run. Policies are checked before the Workflow is looked up.
   if (!isTrial && isPolicyDenial(error) && !isPolicyDenial(await dryRun({ ...object, spec: regular }, client))) return;
   if (!isRejection(error)) throw error;
-  if (error.message.includes('unknown field "spec.trial"')) {
-    if (!isTrial) return;
-    throw new CliError("this cluster does not support trials", { advice: "Upgrade kruntimes in the cluster." });
-  }
 
   if (isAboutJobFlags(error, run.manifest)) await deps.checkRun?.({ ...object, spec });
 

@@ -60,13 +60,14 @@ test("without TLS, consoles on different ports have different cookies", async ()
   expect(header).not.toContain("Secure");
 });
 
-test("replicas of the previous release and of this one read each other's logins", async () => {
-  const old = await new EncryptJWT({ secret: "a token" })
+// Replicas of 0.6.0 and of this release serve the same browser during a rolling upgrade.
+test("replicas of 0.6.0 and of this release read each other's logins", async () => {
+  const old = await new EncryptJWT({ id: "a", secret: "a token" })
     .setProtectedHeader({ alg: "dir", enc: "A256GCM" })
     .setAudience("session")
     .setExpirationTime((clock.now() + sessionMs) / 1000)
     .encrypt(key);
-  expect(await replica().read(`__Host-krt-console=${old}`)).toMatchObject({ secret: "a token" });
+  expect(await replica().read(`__Host-krt-console=${old}`)).toMatchObject({ id: "a", secret: "a token" });
   const [, sealed = ""] = sent(await replica().store(loginWith("a token"))).split("=");
   const { payload } = await jwtDecrypt(sealed, key, { audience: "session", currentDate: new Date(clock.now()) });
   expect(payload.secret).toBe("a token");

@@ -46,10 +46,9 @@ export interface StoredLogin {
 }
 
 interface Claims extends SealedClaims {
-  /** Absent in the cookies of earlier releases. */
-  readonly id?: string;
+  readonly id: string;
   readonly user?: string | undefined;
-  /** Earlier releases read this form of the token. */
+  /** The token as it is, if it is small or is not a JWT. */
   readonly secret?: string;
   /** A JWT whose payload is decoded, because base64 compresses badly. */
   readonly jwt?: readonly [header: string, payload: string, signature: string];
@@ -189,7 +188,7 @@ export class LoginCookies {
   }
 }
 
-const identityOf = ({ id = "", user, exp }: Claims): LoginIdentity => ({ id, user, expiresAt: exp * 1000 });
+const identityOf = ({ id, user, exp }: Claims): LoginIdentity => ({ id, user, expiresAt: exp * 1000 });
 
 function packToken(secret: string): Pick<Claims, "secret" | "jwt"> {
   const [header = "", payload = "", signature = ""] = secret.split(".");

@@ -200,7 +200,7 @@ async function changeTimeout({ exchange, context }: ControlCall, { run }: Sandbo
   exchange.send(204);
 }
 
-/** The request can ask to keep the memory, and older SDKs always do. A pause saves only files. */
+/** The request can ask to keep the memory, and older E2B SDKs always do. A pause saves only files. */
 async function pause({ exchange, context }: ControlCall, sandbox: Sandbox): Promise<void> {
   const { name } = sandbox.run.metadata;
   if (stateOf(sandbox) === "paused") throw httpError(409, `sandbox ${name} is already paused`);

@@ -79,7 +79,7 @@ test.each([
   expect(nameOf(trigger, first)).not.toBe(nameOf(trigger, second));
 });
 
-test("a key that joins plain values keeps the name that earlier releases gave its run", () => {
+test("a key that joins plain values names its run like the joined string, so that it matches stored runs", () => {
   expect(nameOf({ key: "${{ join(body) }}" }, '["a",1]')).toBe(nameOf({ key: "${{ body.id }}" }, '{"id":"a,1"}'));
 });
 

@@ -66,7 +66,6 @@ test("a task and a session get the failed step's variables and directory, and on
   const script = 'touch "$TMPDIR/x" && echo $JOB $EXPORTED $STEP $PASSWORD ${PWD##*/}';
 
   expect(await exec("load", script)).toEqual({ code: 0, out: "job yes own *** src\n", err: "" });
-  expect((await exec("load", "ls src")).err).toContain("`--directory .`");
   expect(await exec("load", "ls", "--directory", ".")).toEqual({ code: 0, out: "src\n", err: "" });
   expect(await runPiped("load", `${script}; exit 7`)).toEqual({
     code: 7,
@@ -134,7 +133,7 @@ jobs:
   expect((await krt("workflow", "describe", "github")).out).toContain("sh -c ls");
 });
 
-test("a command that fails in the repository of a GitHub job names the option for the top of the workspace", async () => {
+test("a command starts in the repository of a GitHub job, and --directory reaches the top of the workspace", async () => {
   const files = fakeFiles({
     "/src/top.yml": 'on: push\njobs: {test: {runs-on: bash, steps: [{run: "touch made; false"}]}}',
   });
@@ -142,7 +141,6 @@ test("a command that fails in the repository of a GitHub job names the option fo
   await cluster.workflowFinished("top");
 
   expect(await exec("top", "ls made")).toEqual({ code: 0, out: "made\n", err: "" });
-  expect((await exec("top", "ls src/src/made")).err).toContain("`--directory ../..`");
   expect(await exec("top", "ls src/src/made", "--directory", "../..")).toMatchObject({ code: 0, err: "" });
 });
 

@@ -19,7 +19,7 @@ export interface HistoryStep extends TimelineEntry {
 export function historySteps(model: StatechartModel, { entries, dropped }: Timeline): HistoryStep[] {
   return entries.map((entry, index) => {
     const arrow = model.transitions.filter(({ from, to }) => from === entry.from && to === entry.to);
-    // An earlier release may have recorded the event under another name.
+    // Stored data: the history that an earlier release recorded can have the event under another name.
     const named = arrow.filter(({ event }) => event === entry.event);
     const transitions = (named.length > 0 ? named : arrow).map(({ id }) => id);
     const next = entries[index + 1];

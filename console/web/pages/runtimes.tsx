@@ -7,8 +7,7 @@ import { Ago } from "../parts/time.tsx";
 /** Returns the number of Runs that all ready Pods can execute at a time. */
 export const slotsOf = ({ spec, status }: Runtime) => (capacityOf(spec)?.runs ?? 0) * (status?.readyReplicas ?? 0);
 
-/** Older controllers report only the number of Runs. */
-export const usedSlotsOf = ({ status }: Runtime) => status?.usedSlots ?? status?.activeRuns ?? 0;
+export const usedSlotsOf = ({ status }: Runtime) => status?.usedSlots ?? 0;
 
 const columns: readonly Column<Runtime>[] = [
   nameColumn("runtimes"),

@@ -8,7 +8,7 @@ import { responseHead } from "./response-head.ts";
 
 export interface AppRequest {
   readonly method: string;
-  /** The path of the function's `http` route, or an empty string if the router is of an earlier version. */
+  /** The path of the function's `http` route, as the router reports it. */
   readonly prefix: string;
   /** The path after the prefix, still percent-encoded. */
   readonly path: string;

@@ -97,7 +97,7 @@ async function requestReader(
     await client.transport.request({ method: "GET", path, ...(signal && { signal }) });
     return true;
   } catch (error) {
-    // The run-extension-api can be disabled or down, and the server or the user's role can be from an earlier release.
+    // The run-extension-api can be disabled or down, and the user's role may not allow this request.
     if (!(error instanceof StatusError)) throw error;
   }
 

@@ -44,7 +44,6 @@ export async function uploadArtifact(
   const { stored } = await send(uploaded, options.signal);
   if (stored !== undefined) return { ...description, ...stored, ...uploaded };
 
-  const message =
-    "the Runtime did not report the location of the upload; upgrade kruntimes, and wait for the Runtime's new Pods";
+  const message = "the Runtime did not report the location of the upload; upload the artifact again";
   throw new StatusError(failure(409, "Conflict", message));
 }

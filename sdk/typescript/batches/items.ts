@@ -75,8 +75,6 @@ export function countItems({ bytes }: ItemList): number {
 /** Includes a short list in the spec, and uploads a long one to the Runtime's artifact store. */
 export async function itemFields(list: ItemList | number, send: SendUpload, signal?: AbortSignal): Promise<ItemFields> {
   const completions = typeof list === "number" ? list : countItems(list);
-  // The Python SDKs of earlier releases cannot read a Batch that has neither completions nor items.
-  if (completions === 0) return { completions, items: { inline: "" } };
   if (typeof list === "number") return { completions };
 
   const { bytes, format } = list;

@@ -10,7 +10,7 @@ import { NotConnectedError, toGatewayResponse } from "#sdk/gateway/gateway.ts";
 import type { Clock } from "#system/ports.ts";
 import { type CallRoute, routeOf } from "./functions.ts";
 
-/** The API server does not serve function calls, because the platform is older or its extension API is disabled. */
+/** The API server does not serve function calls, because the extension API is disabled. */
 export class CallsNotServedError extends Error {
   override readonly name = "CallsNotServedError";
 }

@@ -16,7 +16,7 @@ test("frames may be split anywhere", async () => {
   expect(await read(framed, byteByByte("\0\0\0\0\x02ab\0\0\0\0\x01c\x01\0\0\0\0"))).toBe("abc");
 });
 
-test("a response that a proxy ends early, or that an older agent breaks off, is incomplete", async () => {
+test("a response that a proxy ends early, or that breaks off without frames, is incomplete", async () => {
   await expect(read(framed, byteByByte("\0\0\0\0\x02ab"))).rejects.toThrow(IncompleteResponseError);
   await expect(read({}, byteByByte("ab", new Error("closed")))).rejects.toThrow(IncompleteResponseError);
 });

@@ -35,5 +35,5 @@ export async function* responseBody(
   throw new StatusError(status);
 }
 
-/** The connection ended in the middle of a response. An older agent also reports a failed generator in this way. */
+/** The connection ended in the middle of a response. A stream without frames also reports a failure in this way. */
 export class IncompleteResponseError extends TransportError {}

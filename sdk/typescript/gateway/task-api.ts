@@ -167,7 +167,7 @@ export class TaskApi {
   }
 }
 
-/** An older gateway or a proxy can ignore the range, and send an artifact from its first byte. */
+/** A proxy can ignore the range, and send an artifact from its first byte. */
 async function* skip(chunks: AsyncIterable<Uint8Array>, bytes: number): AsyncGenerator<Uint8Array> {
   let remaining = bytes;
   for await (const chunk of chunks) {

@@ -41,7 +41,7 @@ test("only paths, contents and executable bits affect the archive", async () => 
   expect((await packFolder(other)).archive).not.toEqual(archive);
 });
 
-test("a folder has the same digest as in release 0.5.0, so its earlier runs and uploads still match", async () => {
+test("a folder has the same digest as in release 0.5.0, so its stored runs and uploads still match", async () => {
   vi.stubEnv("XDG_CACHE_HOME", await folderOf({}));
   onTestFinished(() => void vi.unstubAllEnvs());
   const folder = await folderOf({ a: "print(1)\n".repeat(150_000), "b/c": "2" });

@@ -43,7 +43,7 @@ async def upload_and_locate(content: bytes, send: Callable[[Object], Awaitable[O
     uploaded = (await upload(content, send))["upload"]
     stored = (await send(uploaded)).get("stored")
     if stored is None:
-        message = "the Runtime did not report the location of the upload; upgrade kruntimes, and wait for the Runtime's new Pods"
+        message = "the Runtime did not report the location of the upload; upload the artifact again"
         raise StatusError(409, "Conflict", message)
     return {**stored, **uploaded}
 

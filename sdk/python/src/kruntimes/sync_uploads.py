@@ -44,7 +44,7 @@ def upload_and_locate(content: bytes, send: Callable[[Object], Object]) -> Objec
     uploaded = (upload(content, send))["upload"]
     stored = (send(uploaded)).get("stored")
     if stored is None:
-        message = "the Runtime did not report the location of the upload; upgrade kruntimes, and wait for the Runtime's new Pods"
+        message = "the Runtime did not report the location of the upload; upload the artifact again"
         raise StatusError(409, "Conflict", message)
     return {**stored, **uploaded}
 
