@@ -1,4 +1,6 @@
+import { annotations, labels } from "#api/labels.ts";
 import { type KubeObject, keyOf, objectKey } from "#api/meta.ts";
+import { agentVersionOf, currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import { configMaps, type Pod, type PodStatus, persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
 import { createController } from "#kube/controller.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
@@ -257,9 +259,17 @@ export function createNode(deps: NodeDeps): LocalNode {
    * Behaves like a reboot: the Pod keeps its UID and volumes, and only its processes are new. Processes left by the
    * previous cluster process are stopped first, because nothing reads their output.
    */
-  async function endOrphan({ metadata: { uid } }: Pod): Promise<Outcome> {
-    await deps.processes.endPod(uid);
-    orphans.delete(uid);
+  async function endOrphan(pod: Pod): Promise<Outcome> {
+    const { metadata } = pod;
+    await deps.processes.endPod(metadata.uid);
+
+    // Stored data: a Pod of any release restarts with the current agent, and its jobs must be able to continue.
+    if (metadata.labels?.[labels.runtime] !== undefined && agentVersionOf(pod) !== currentAgentVersion) {
+      const version = { [annotations.agentVersion]: `${currentAgentVersion}` };
+      await ignoreNotFound(podClient.patch(metadata, { metadata: { annotations: version } }));
+    }
+
+    orphans.delete(metadata.uid);
     return after(0, "the containers are restarting");
   }
 }
