@@ -1,5 +1,6 @@
 /** A workspace that an earlier release has saved, and that the current release restores. */
 import { expect } from "vitest";
+import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Cluster } from "#sdk/index.ts";
@@ -41,7 +42,9 @@ export async function storeFailedJob(client: Client): Promise<void> {
 
   const template = { metadata: { annotations: { "example.com/restart": "1" } } };
   await client.of(runtimes).patch({ name: runtime, namespace }, { spec: { template, rollout: { waitTimeout: "1s" } } });
-  await until(client, workflowRuns, metadata, ({ status }) => !!status?.jobs?.job?.savedFiles, timeout);
+  const selection = { namespace, labelSelector: `${labels.workflowRun}=${metadata.name}` };
+  const workspaces = async () => (await client.of(persistentWorkspaces).list(selection)).items;
+  await expect.poll(workspaces, { timeout }).toMatchObject([{ status: { save: { archive: expect.any(String) } } }]);
 }
 
 export async function expectFailedJob(cluster: Cluster): Promise<void> {
