@@ -138,12 +138,11 @@ function memberOf(module: Module, node: ESTree.TSSignature | ESTree.ClassElement
 /** Converts the tags of a doc comment to a Markdown list. */
 export function docToMarkdown(doc: string): string {
   const text = escapeTags(doc.replace(/\{@link ([^}]+)\}/g, "`$1`"));
-  const [description = "", ...tags] = text.split(/(?:^|\s+)@(?=param|returns|throws|deprecated)/);
+  const [description = "", ...tags] = text.split(/(?:^|\s+)@(?=param|returns|throws)/);
   const items = tags.map((tag) =>
     tag
       .replace(/\s+/g, " ")
       .replace(/^param (\S+)/, "- `$1`:")
-      .replace(/^deprecated/, "- **Deprecated.**")
       .replace(/^returns/, "- Returns")
       .replace(/^throws (?:\{(\w+)\})?/, "- Throws $1"),
   );

@@ -43,8 +43,9 @@ export async function storeFailedJob(client: Client): Promise<void> {
   const template = { metadata: { annotations: { "example.com/restart": "1" } } };
   await client.of(runtimes).patch({ name: runtime, namespace }, { spec: { template, rollout: { waitTimeout: "1s" } } });
   const selection = { namespace, labelSelector: `${labels.workflowRun}=${metadata.name}` };
-  const workspaces = async () => (await client.of(persistentWorkspaces).list(selection)).items;
-  await expect.poll(workspaces, { timeout }).toMatchObject([{ status: { save: { archive: expect.any(String) } } }]);
+  const [workspace = expect.unreachable()] = (await client.of(persistentWorkspaces).list(selection)).items;
+  const { name } = workspace.metadata;
+  await until(client, persistentWorkspaces, { name, namespace }, ({ status }) => !!status?.save?.archive, timeout);
 }
 
 export async function expectFailedJob(cluster: Cluster): Promise<void> {
