@@ -36,7 +36,7 @@ export async function expectSavedWorkspace(client: Client): Promise<void> {
 /** Leaves a failed job whose files were saved because a rollout replaced its Pod. The Runtime must save workspaces. */
 export async function storeFailedJob(client: Client): Promise<void> {
   const metadata = { name: "failed-job", namespace };
-  const steps = [{ run: "echo ${{ run.attempt }} >file" }, { run: 'test "$(cat file)${{ run.attempt }}" = 12' }];
+  const steps = [{ run: "echo 1 >file" }, { run: 'test "$(cat file)${{ run.attempt }}" = 12' }];
   await client.of(workflowRuns).create({ metadata, spec: { jobs: { job: { "runs-on": runtime, steps } } } });
   await until(client, workflowRuns, metadata, ({ status }) => status?.phase === "Failed", timeout);
 
