@@ -1,9 +1,8 @@
 import { exponentialDelay } from "#util/backoff.ts";
 import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
-import type { Run, RunPhase, RunSpec, RunStatus } from "../kinds/run.ts";
+import type { Run, RunPhase, RunSpec } from "../kinds/run.ts";
 import { type Amounts, amountsOf } from "../kubernetes/quantity.ts";
-import { labels } from "../labels.ts";
 import { finalRunFailures, type RunFailureReason } from "../status/reasons.ts";
 import { runPhases } from "./phases.ts";
 
@@ -61,11 +60,6 @@ export interface Retry extends RetryRules {
   /** The total number of attempts, at least 1. */
   readonly maxAttempts: number;
   readonly reasons: readonly RunFailureReason[];
-  /**
-   * Set if a workflow step specifies a single attempt. The program then never starts again, whatever the cause of its
-   * failure.
-   */
-  readonly atMostOnce?: true;
 }
 
 export interface FailureCause {
@@ -80,17 +74,13 @@ export const defaultMaxBackoffMs = 60_000;
 /**
  * Returns the retry policy with defaults applied. The defaults are one attempt, a 1 s delay and all retryable reasons.
  */
-export function retryOf(spec: Pick<RunSpec, "retryPolicy">, metadata?: Run["metadata"]): Retry {
-  // The CRD defaults `maxAttempts` to 1, so that value is known to be explicit only for a step, whose `attempts` is
-  // required.
-  const isStep = metadata?.labels?.[labels.workflowRunUID] !== undefined;
+export function retryOf(spec: Pick<RunSpec, "retryPolicy">): Retry {
   const policy = spec.retryPolicy;
   const maxBackoffMs = parseDuration(policy?.maxBackoff);
   return {
     maxAttempts: policy?.maxAttempts ?? 1,
     backoffMs: parseDuration(policy?.backoff) ?? defaultBackoffMs,
     reasons: policy?.retryableReasons ?? [],
-    ...(isStep && policy?.maxAttempts === 1 && { atMostOnce: true }),
     ...(maxBackoffMs !== undefined && { maxBackoffMs }),
     ...(policy?.retryableExitCodes && { exitCodes: policy.retryableExitCodes }),
   };
@@ -115,32 +105,6 @@ const kindOf: Readonly<Record<string, readonly RunFailureReason[]>> = {
   PodOutOfMemory: ["AttemptLost"],
   DiskPressure: ["PodEvicted"],
 };
-
-/**
- * How often a Run can fail because other Runs used up the memory, without losing an attempt. There is a limit because
- * the Run may be the cause itself, and allocate too quickly to be detected.
- */
-const maxUncountedAttempts = 3;
-
-/**
- * Returns the policy with one extra attempt for each attempt that failed because other Runs used up the memory,
- * including the current attempt.
- */
-export function withUncountedAttempts(
-  retry: Retry,
-  { attempts = [] }: Pick<RunStatus, "attempts">,
-  reason: RunFailureReason,
-): Retry {
-  if (retry.atMostOnce) return retry;
-
-  const lost = [...attempts, { reason }].filter((attempt) => attempt.reason === "PodOutOfMemory").length;
-  const isUncounted = reason === "PodOutOfMemory" && lost <= maxUncountedAttempts;
-  return {
-    ...retry,
-    maxAttempts: retry.maxAttempts + Math.min(lost, maxUncountedAttempts),
-    ...(isUncounted && { reasons: [], exitCodes: [] }),
-  };
-}
 
 /**
  * Returns the deadline of a Run's attempt, in milliseconds since the epoch. Returns undefined if the Run has no timeout

@@ -33,7 +33,7 @@ const failures = {
     "Reduce the program's memory use, increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",
   ],
   PodOutOfMemory: [
-    "The Pod ran out of memory, and the kernel killed all of its Runs. The first three occurrences do not count against the retry limit, unless a workflow step specifies one attempt.",
+    "The Pod ran out of memory, and the kernel killed all of its Runs.",
     "Look for a Run that failed with OutOfMemory. Increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",
   ],
   MemoryLimitExceeded: [

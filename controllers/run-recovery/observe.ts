@@ -30,7 +30,7 @@ export const recoveryObservers: Observers<typeof runMachine, ObservedState & Rec
 
     // The Pod was deleted along with its Runtime.
     const reason = runtimeExists ? lost.reason : "RuntimeDeleted";
-    return { reason, message: lost.message, retry: retryOf(run.spec, run.metadata), now };
+    return { reason, message: lost.message, retry: retryOf(run.spec), now };
   },
   RUNTIME_DELETED: ({ run, runtimeExists, now }) =>
     runtimeExists ? undefined : { message: `Runtime ${run.spec.runtime} was deleted`, now },

@@ -4,7 +4,7 @@ import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import { limitReasons } from "#api/runs/limits.ts";
-import { isInstalling, isRetried, type Retry, withUncountedAttempts } from "#api/runs/spec.ts";
+import { isInstalling, isRetried, type Retry } from "#api/runs/spec.ts";
 import { isMoving } from "#api/sessions/moving.ts";
 import type { RunFailureReason, WaitingReason } from "#api/status/reasons.ts";
 import { jsonEqual } from "#util/json.ts";
@@ -115,7 +115,7 @@ const base = setup({
     /** The policy has an attempt left and selects the reason or the exit code. */
     retryAllowed: ({ context }, failure: { reason: RunFailureReason; exitCode?: number; retry: Retry }) =>
       isRetried(
-        withUncountedAttempts(failure.retry, context.status, failure.reason),
+        failure.retry,
         context.status.attempt ?? 0,
         failure.reason,
         failure.exitCode,

@@ -5,7 +5,7 @@ import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import type { RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { Condition } from "#api/meta.ts";
-import { backoffAfter, type Retry, withUncountedAttempts } from "#api/runs/spec.ts";
+import { backoffAfter, type Retry } from "#api/runs/spec.ts";
 import { isMoving } from "#api/sessions/moving.ts";
 import { removeCondition, setCondition } from "#api/status/conditions.ts";
 import type { Reason, RunFailureReason, WaitingReason } from "#api/status/reasons.ts";
@@ -115,8 +115,7 @@ export function retry(fields: RunFields, failure: Failure & { retry: Retry }): R
   };
   const due = timestamp(now + backoffAfter(failure.retry, number));
   const attempts = [...(fields.attempts ?? []), ended].slice(-attemptHistory);
-  const { maxAttempts } = withUncountedAttempts(failure.retry, fields, reason);
-  const message = `attempt ${number} of ${maxAttempts} failed (${reason}: ${failure.message}); the next attempt starts after ${due}`;
+  const message = `attempt ${number} of ${failure.retry.maxAttempts} failed (${reason}: ${failure.message}); the next attempt starts after ${due}`;
   return wait({ ...rest, attempts, nextAttemptTime: due }, { reason: "BackingOff", message, now });
 }
 

@@ -1,6 +1,4 @@
 import { expect, test } from "vitest";
-import { labels } from "#api/labels.ts";
-import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { timestamp } from "#util/time.ts";
 import { AgentFixture, pod } from "./support/agent-fixture.ts";
@@ -31,23 +29,18 @@ async function endContainer(fixture: AgentFixture, names: readonly string[], rea
   fixture.executor.boot();
 }
 
-test("when the kernel kills the container, the largest Run gets OutOfMemory and others lose no attempt, three times", async () => {
+test("when the kernel kills the container, the largest Run gets OutOfMemory and the others do not start again", async () => {
   const fixture = await started();
   const greedy = await fixture.createRun("greedy");
   await fixture.createRun("modest");
   await endContainer(fixture, ["greedy", "modest"], "OOMKilled", greedy.metadata.uid);
   expect(await fixture.untilFinished("greedy")).toMatchObject({ phase: "Failed", reason: "OutOfMemory" });
-  for (const attempt of [1, 2, 3]) {
-    expect(await fixture.untilFinished("modest")).toMatchObject({ phase: "Pending", attempt });
-    await endContainer(fixture, ["modest"], "OOMKilled");
-  }
-
-  expect(await fixture.untilFinished("modest")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory" });
+  expect(await fixture.untilFinished("modest")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory", attempt: 1 });
 });
 
-test("afterwards a Run still has all its attempts, and a container exit for another reason costs one", async () => {
+test("each container exit costs an attempt, and only an exit for lack of memory blames a Run", async () => {
   const fixture = await started();
-  const { metadata } = await fixture.createRun("one", { retryPolicy: { maxAttempts: 2 } });
+  const { metadata } = await fixture.createRun("one", { retryPolicy: { maxAttempts: 3 } });
   const phases = [];
   for (const reason of ["OOMKilled", "Error", "Error"]) {
     await endContainer(fixture, ["one"], reason, reason === "Error" ? metadata.uid : "");
@@ -63,14 +56,4 @@ test("a program that is killed alone reports OutOfMemory, which a policy for Exi
   fixture.programs.set("one", () => ({ durationMs: 10, signal: "SIGKILL", outOfMemory: true }));
   await fixture.assign("one");
   expect((await fixture.untilFinished("one")).attempts).toMatchObject([{ reason: "OutOfMemory", exitCode: 137 }]);
-});
-
-test("a step that specifies one attempt does not start again after a neighbour exhausts the memory", async () => {
-  const fixture = await started();
-  const step = await fixture.createRun("once", { retryPolicy: { maxAttempts: 1 } });
-  await fixture.client.of(runs).patch(step.metadata, { metadata: { labels: { [labels.workflowRunUID]: "uid" } } });
-  await fixture.createRun("defaulted", { retryPolicy: { maxAttempts: 1, backoff: "5s" } });
-  await endContainer(fixture, ["once", "defaulted"], "OOMKilled");
-  expect(await fixture.untilFinished("defaulted")).toMatchObject({ phase: "Pending", attempt: 1 });
-  expect(await fixture.untilFinished("once")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory", attempt: 1 });
 });

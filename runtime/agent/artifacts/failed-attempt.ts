@@ -1,6 +1,6 @@
 /** Decides what happens to the artifacts of an attempt that did not succeed. */
 
-import { isRetried, modeOf, withUncountedAttempts } from "#api/runs/spec.ts";
+import { isRetried, modeOf } from "#api/runs/spec.ts";
 import type { RunFailureReason } from "#api/status/reasons.ts";
 import { hasNoResults } from "#files/runs.ts";
 import type { AttemptOutcome } from "#machines/attempt/outcome.ts";
@@ -19,8 +19,7 @@ export function leavesResults(attempt: Pick<Attempt, "run" | "forbidsRetry">, ou
   // A session that has opened is never retried.
   if (outcome.kind !== "Failed" || status.phase === "Ready" || status.phase === "Finalizing") return true;
 
-  const retry = withUncountedAttempts(retryOfAttempt(attempt), status, outcome.reason);
-  return !isRetried(retry, status.attempt ?? 0, outcome.reason, outcome.exitCode);
+  return !isRetried(retryOfAttempt(attempt), status.attempt ?? 0, outcome.reason, outcome.exitCode);
 }
 
 /**

@@ -93,6 +93,6 @@ export class Attempt {
 
 /** Returns the retry policy that applies if the attempt fails. */
 export function retryOfAttempt({ run, forbidsRetry }: Pick<Attempt, "run" | "forbidsRetry">): Retry {
-  const policy = retryOf(run.spec, run.metadata);
-  return forbidsRetry ? { ...policy, maxAttempts: 1, atMostOnce: true } : policy;
+  const policy = retryOf(run.spec);
+  return forbidsRetry ? { ...policy, maxAttempts: 1 } : policy;
 }

@@ -33,7 +33,6 @@ const situations = fc.record({
   installation: oneOf("none", "none", "running", "finished"),
   /** How long the agent is overdue, if this controller has seen the attempt start. */
   overdueMs: oneOf(undefined, -1, 0, 0),
-  isStep: fc.boolean(),
   maxAttempts: oneOf(undefined, 1, 3),
   isSelective: rarely,
   paused: fc.boolean(),
@@ -67,9 +66,9 @@ const selectivePolicy = { maxBackoff: "9s", retryableExitCodes: [3, 4] };
 const isServing = ({ phase }: Situation) => phase === "Ready" || phase === "Finalizing";
 
 function runOf(situation: Situation): Run {
-  const { phase, hasTimeout, installation, isStep, maxAttempts, paused, closedWith } = situation;
+  const { phase, hasTimeout, installation, maxAttempts, paused, closedWith } = situation;
   return {
-    metadata: { name: "r", uid: "uid", generation: 3, ...(isStep && { labels: { [labels.workflowRunUID]: "ci" } }) },
+    metadata: { name: "r", uid: "uid", generation: 3 },
     spec: {
       runtime: "bash",
       paused,
@@ -107,19 +106,17 @@ function lossOf(situation: Situation): readonly [LostReason, string] | undefined
 
 test("run: the real observers show that a Run loses its Pod only if the Pod cannot execute it, or the agent is overdue", () =>
   forAllSituations(situations, 2000, (situation) => {
-    const { runtimeExists, installation, overdueMs, graceSeconds, isStep, maxAttempts, paused, closedWith } = situation;
+    const { runtimeExists, installation, overdueMs, graceSeconds, maxAttempts, paused, closedWith } = situation;
     const run = runOf(situation);
     // The agent has the timeout, the time of the installation, the grace period, and one more minute.
     const allowedMs = 5000 + (installation === "finished" ? 7000 : 0) + graceSeconds * 1000 + 60_000;
     const runningSince = overdueMs === undefined ? undefined : now - allowedMs - overdueMs;
 
     const loss = lossOf(situation);
-    const atMostOnce = isStep && maxAttempts === 1;
     const retry = {
       maxAttempts: maxAttempts ?? 1,
       backoffMs: 1000,
       reasons: [],
-      ...(atMostOnce && { atMostOnce }),
       ...(maxAttempts && situation.isSelective && { maxBackoffMs: 9000, exitCodes: [3, 4] }),
     };
 
