@@ -9,7 +9,6 @@ const ownFlagNames = [
   "client-ca-file",
   "publish-ca-file",
   "allowed-origins",
-  "sessions-require-create",
 ] as const;
 
 /** Parses the gateway's command line, which the Helm chart generates. */
@@ -20,7 +19,7 @@ export function parseFlags(args: readonly string[]) {
     args,
   );
   const serving = servingFlags("gateway", values, 8443);
-  const { "client-ca-file": clientCa, "sessions-require-create": requireCreate = "false" } = values;
+  const { "client-ca-file": clientCa } = values;
   return {
     ...serving,
     ...installationFlag("gateway", values.installation),
@@ -30,8 +29,6 @@ export function parseFlags(args: readonly string[]) {
     deliveryLimits: deliveryLimitFlags("gateway", values),
     publishCaFile: values["publish-ca-file"],
     allowedOrigins: (values["allowed-origins"] ?? "").split(",").filter(Boolean).map(parseOrigin),
-    sessionsRequireCreate:
-      choiceFlag("gateway", "sessions-require-create", requireCreate, ["true", "false"]) === "true",
   };
 }
 

@@ -39,15 +39,13 @@ export interface GatewayOptions extends KubeDeps {
   readonly lingerMs?: number;
   /** The origins of the web pages that may call the gateway. */
   readonly allowedOrigins?: readonly string[];
-  /** Whether connecting to a session requires `create` on runs/session in addition to `get`. */
-  readonly sessionsRequireCreate?: boolean;
   /** Where the ports of sessions are served. Undefined if port URLs are off. */
   readonly portSite?: PortSite | undefined;
 }
 
 /** Starts a gateway, and resolves when it is serving. */
 export async function startGateway(options: GatewayOptions): Promise<GatewayServer> {
-  const { client, clock, random, authenticate, link, router, sessionsRequireCreate = false } = options;
+  const { client, clock, random, authenticate, link, router } = options;
   const shutdown = new AbortController();
   const access = new AccessControl({ transport: client.transport, clock, authenticate });
   const callers = new Callers(options.connectAs, clock);
@@ -61,14 +59,13 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
       addSessionRoutes(gateway, {
         access,
         sessions,
-        sessionsRequireCreate,
         callers,
         clock,
         random,
         shutdownSignal: shutdown.signal,
       });
       addFunctionManagementRoutes(gateway, { callers, clock, random, shutdownSignal: shutdown.signal });
-      addPortRoutes(gateway, { access, client, clock, portSite: options.portSite, sessionsRequireCreate });
+      addPortRoutes(gateway, { access, client, clock, portSite: options.portSite });
       addResourceRoutes(gateway, { callers, clock, shutdownSignal: shutdown.signal });
       const { deliveryMonitor: monitor = new DeliveryMonitor(options), deliveryLimits: limits } = options;
       addWebhookRoute(gateway, { callers, clock, monitor, limits });

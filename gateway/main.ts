@@ -47,7 +47,7 @@ export async function main(args: readonly string[]): Promise<void> {
   await router.start();
   const portServer =
     flags.portServer && (await startPortServer(flags.portServer, { ...ports, client, link }, shutdown));
-  const auth: Pick<GatewayOptions, "authenticate" | "connectAs" | "sessionsRequireCreate"> = {
+  const auth: Pick<GatewayOptions, "authenticate" | "connectAs"> = {
     authenticate: tokenReviews(client.transport),
     connectAs: (token) =>
       httpTransport({
@@ -60,7 +60,6 @@ export async function main(args: readonly string[]): Promise<void> {
           return { headers: { authorization: `Bearer ${token}` }, ...(tls && { tls }) };
         },
       }),
-    sessionsRequireCreate: flags.sessionsRequireCreate,
   };
   const e2bServer = flags.e2b && (await startE2bServer(flags.e2b, { ...ports, ...auth, client, link }, shutdown));
   const running = await startGateway({

@@ -319,12 +319,6 @@ policies:
   # on the WorkflowRun.
   workflowActionVerbs: false
 
-# Access to sessions.
-sessions:
-  # Requires the verb `create` on `runs/session`, in addition to `get`, to connect to a session. This is recommended: without it,
-  # a read-only role with `get` on every resource can run commands in sessions (see docs/operations/security.md).
-  requireCreate: false
-
 # Permissions for users.
 rbac:
   # Adds permissions for kruntimes resources to the default ClusterRoles `view`, `edit` and `admin`.

@@ -142,43 +142,6 @@ test.each([
   expect(found).toHaveLength(isReported ? 1 : 0);
 });
 
-const server = (component: string, ...args: string[]) => ({
-  ...deployment("1.0.0")(component),
-  spec: { replicas: 1, template: { spec: { containers: [{ args }] } } },
-});
-const role = (name: string, group: string, resource: string, verbs: string[], metadata = {}) => ({
-  metadata: { name, ...metadata },
-  rules: [
-    { apiGroups: [group], resources: [resource], verbs },
-    { nonResourceURLs: ["*"], verbs: ["*"] },
-  ],
-});
-const roles = {
-  "/clusterroles": {
-    items: [
-      role("read-all", "*", "*", ["get", "list"]),
-      role("cluster-admin", "*", "*", ["*"]),
-      role("core-reader", "", "*", ["get"]),
-      role("lister", "*", "*", ["list"]),
-      role("session-user", "sessions.kruntimes.io", "runs/session", ["get"]),
-      role("system:controller:gc", "*", "*", ["get"], { labels: { "kubernetes.io/bootstrapping": "rbac-defaults" } }),
-      { metadata: { name: "empty" }, rules: null },
-    ],
-  },
-  "/roles": { items: [role("auditor", "*", "*/session", ["get"], { namespace: "team" })] },
-};
-const flag = "--sessions-require-create=true";
-const affected = ["ClusterRole read-all", "Role team/auditor"];
-
-test.each([
-  ["get is sufficient", [server("run-extension-api")], affected],
-  ["the gateway does not require create", [server("run-extension-api", flag), server("gateway")], affected],
-  ["create is required everywhere", [server("run-extension-api", flag), server("gateway", flag)], []],
-])("wildcard roles that can connect to sessions are named: %s", async (_, servers, names) => {
-  const found = await findings({ ...roles, "/deployments": { items: [...installed("1.0.0").items, ...servers] } });
-  expect(found).toEqual(names.map((name) => expect.stringContaining(`warning sessions: ${name} can run commands`)));
-});
-
 test("the included store has no version, and is named if it is not ready", async () => {
   const store = { metadata: { name: "store-runtimes" }, spec: { replicas: 1, template: { spec: {} } }, status: {} };
   expect(await findings({ "/deployments": { items: [...installed("1.0.0").items, store] } })).toEqual([

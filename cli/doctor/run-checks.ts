@@ -9,7 +9,6 @@ import { autoscalers, istio, restoredData, restoredWork, signingKey } from "./in
 import { clientSubjects, eksAccess, nodeRestrictions } from "./managed.ts";
 import { apiServices, certificates, clocks, components, versions } from "./platform.ts";
 import { saves } from "./saves.ts";
-import { sessionRoles } from "./session-roles.ts";
 import { spread } from "./spread.ts";
 import { kinds, pools, runtimeClasses, storage, webhook } from "./work.ts";
 
@@ -30,7 +29,6 @@ export async function* runChecks(context: CheckContext): AsyncGenerator<Finding 
       certificates,
       APIServices: apiServices,
       clocks,
-      sessions: sessionRoles,
       RuntimeClasses: runtimeClasses,
       bindings: clientSubjects,
       EKS: eksAccess,

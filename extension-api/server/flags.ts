@@ -1,18 +1,15 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import { portSiteFlagNames, portSiteFlags } from "#agent-link/port-flags.ts";
-import { choiceFlag, parseStrings, servingFlagNames, servingFlags } from "#process/flags.ts";
+import { parseStrings, servingFlagNames, servingFlags } from "#process/flags.ts";
 
 /** Parses the command line of the run-extension-api, which the Helm chart generates. */
 export function parseFlags(args: readonly string[]) {
   const component = "run-extension-api";
-  const names = [...servingFlagNames, ...portSiteFlagNames, "installation", "sessions-require-create"] as const;
+  const names = [...servingFlagNames, ...portSiteFlagNames, "installation"] as const;
   const values = parseStrings(component, names, args);
-  const requireCreate = values["sessions-require-create"] ?? "false";
   return {
     ...servingFlags(component, values, 8443),
     ...installationFlag(component, values.installation),
     ...portSiteFlags(component, values),
-    sessionsRequireCreate:
-      choiceFlag(component, "sessions-require-create", requireCreate, ["true", "false"]) === "true",
   };
 }

@@ -26,7 +26,6 @@ import { parseFlags } from "./flags.ts";
 import { serveApi } from "./https-server.ts";
 import { addLogRoutes } from "./log-routes.ts";
 import type { RequestHeaders } from "./request-header.ts";
-import { requireCreate } from "./session-permission.ts";
 import { addPortUrlRoute, addSessionRoutes } from "./session-routes.ts";
 import { watchRequestHeaders } from "./watched-config.ts";
 
@@ -84,8 +83,7 @@ export async function main(args: readonly string[]): Promise<void> {
     lingerMs,
     onResponse: (code) => counters.countResponse(code),
     routes: (app) => {
-      const authorize = flags.sessionsRequireCreate ? requireCreate(client.transport) : undefined;
-      const checks = { access: new AccessControl({ transport: client.transport, clock }), authorize };
+      const checks = { access: new AccessControl({ transport: client.transport, clock }) };
       addSessionRoutes(app, sessions, checks);
       addPortUrlRoute(app, { client, clock, portSite: flags.portSite }, checks);
       app.register(

@@ -14,10 +14,10 @@ import { silentLogger } from "#system/silent-logger.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { ExtensionServer, frontProxy } from "#test/support/extension-server.ts";
 import { LogFixture } from "#test/support/log-fixture.ts";
-import { requireCreate } from "./session-permission.ts";
+import { AccessControl } from "#serving/access/access.ts";
 import { addSessionRoutes } from "./session-routes.ts";
 
-const access = { demandWorkspace: () => expect.unreachable() };
+const access = { demand: async () => {}, demandWorkspace: () => expect.unreachable() };
 
 test("a WebSocket from the API server is relayed to the session's agent in both directions", async () => {
   const plane = new ControlPlane();
@@ -60,7 +60,7 @@ test.each([
   ["denies", { allowed: false }, 403],
   ["does not respond", undefined, 503],
 ])(
-  "a connection that requires create is relayed only if the review allows it: the API server %s",
+  "a connection is relayed only if the review allows create: the API server %s",
   async (_, status, code) => {
     const plane = new ControlPlane();
     const api = new ExtensionServer();
@@ -75,9 +75,9 @@ test.each([
     };
 
     const relay = new SessionRelay(plane.client, () => expect.unreachable());
-    const authorize = requireCreate({ request } as Transport);
+    const access = new AccessControl({ transport: { request } as Transport, clock: plane.clock });
     await api.start(new LogFixture("pods/log"), undefined, (app) =>
-      addSessionRoutes(app, relay, { access, authorize }),
+      addSessionRoutes(app, relay, { access }),
     );
     const headers = {
       "x-remote-user": "ada",

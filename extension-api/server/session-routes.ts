@@ -7,22 +7,22 @@ import type { AccessControl } from "#serving/access/access.ts";
 import { groups } from "../groups.ts";
 import type { Api } from "./https-server.ts";
 import type { Caller } from "./identity.ts";
-import type { AuthorizeSession } from "./session-permission.ts";
 
 /** The checks in addition to `get` on `runs/session`, which the API server has authorized. */
 export interface SessionChecks {
-  readonly access: Pick<AccessControl, "demandWorkspace">;
-  /** A check for each connection. */
-  readonly authorize?: AuthorizeSession | undefined;
+  readonly access: Pick<AccessControl, "demand" | "demandWorkspace">;
 }
 
-const asCaller = (
+/** Requires `create` on `runs/session`, as Kubernetes 1.35 does for `pods/exec`. Returns the caller for further checks. */
+async function authorize(
   { user, ...identity }: Caller,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
   { access }: SessionChecks,
-): WorkspaceAuthorizer & { user: string } => ({
-  user,
-  authorizeWorkspace: (workspace) => access.demandWorkspace({ username: user, ...identity }, workspace),
-});
+): Promise<WorkspaceAuthorizer & { user: string }> {
+  const requester = { username: user, ...identity };
+  await access.demand(requester, "connect to", { namespace, name });
+  return { user, authorizeWorkspace: (workspace) => access.demandWorkspace(requester, workspace) };
+}
 
 /** The Session API. */
 export function addSessionRoutes(api: Api, sessions: SessionRelay, checks: SessionChecks): void {
@@ -32,8 +32,8 @@ export function addSessionRoutes(api: Api, sessions: SessionRelay, checks: Sessi
   api.get<{ Params: { namespace: string; name: string } }>(
     `${sessionsRoot}/${sessionsVersion}/namespaces/:namespace/runs/:name/session`,
     async ({ params, headers, caller }, reply) => {
-      await checks.authorize?.(caller, params);
-      await sessions.relay({ ...params, headers, ...asCaller(caller, checks) }, () => takeOver(reply.hijack().raw));
+      const authorized = await authorize(caller, params, checks);
+      await sessions.relay({ ...params, headers, ...authorized }, () => takeOver(reply.hijack().raw));
     },
   );
 }
@@ -43,9 +43,9 @@ export function addPortUrlRoute(api: Api, deps: PortUrlDeps, checks: SessionChec
   api.get<{ Params: { namespace: string; name: string; port: string }; Querystring: { expiresInSeconds?: string } }>(
     `${sessionsRoot}/${sessionsVersion}/namespaces/:namespace/runs/:name/session/ports/:port`,
     async ({ params, query: { expiresInSeconds }, caller }, reply) => {
-      await checks.authorize?.(caller, params);
+      const authorized = await authorize(caller, params, checks);
       reply.header("cache-control", "no-store");
-      return issuePortUrl(deps, { ...params, expiresInSeconds, ...asCaller(caller, checks) });
+      return issuePortUrl(deps, { ...params, expiresInSeconds, ...authorized });
     },
   );
 }

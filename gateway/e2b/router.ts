@@ -41,8 +41,6 @@ export interface E2bRouterDeps {
   readonly key: Uint8Array;
   /** Sandboxes are served on the subdomains of this URL's host. Without it, only headers select a sandbox. */
   readonly base?: URL | undefined;
-  /** Whether working in a sandbox requires `create` on runs/session in addition to `get`. */
-  readonly sessionsRequireCreate?: boolean;
 }
 
 /** The ports on which E2B runs its agent and its code interpreter. */
@@ -248,9 +246,7 @@ export class E2bRouter {
 
   /** Requires the same permissions as connecting to a session. @throws StatusError 403 */
   async #authorize(user: Requester, id: string): Promise<void> {
-    const run = { namespace: namespaceOf(id) ?? "", name: id };
-    await this.#access.demand(user, "work in", run);
-    if (this.#deps.sessionsRequireCreate) await this.#access.demand(user, "connect to", run);
+    await this.#access.demandSession(user, { namespace: namespaceOf(id) ?? "", name: id });
   }
 
   /**

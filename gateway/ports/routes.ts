@@ -7,7 +7,7 @@ import type { AccessControl } from "#serving/access/access.ts";
 /** Adds the route that issues port URLs. It requires the same permissions as connecting to the session. */
 export function addPortRoutes(
   gateway: FastifyInstance,
-  deps: PortUrlDeps & { readonly access: AccessControl; readonly sessionsRequireCreate: boolean },
+  deps: PortUrlDeps & { readonly access: AccessControl },
 ): void {
   addRoute(
     gateway,
@@ -20,8 +20,7 @@ export function addPortRoutes(
       responses: { 200: { description: "The URL and its token.", schema: PortUrl } },
     },
     async ({ requester: user, params: { namespace, name, port }, query: { expiresInSeconds } }, reply) => {
-      await deps.access.demand(user, "work in", { namespace, name });
-      if (deps.sessionsRequireCreate) await deps.access.demand(user, "connect to", { namespace, name });
+      await deps.access.demandSession(user, { namespace, name });
 
       reply.header("cache-control", "no-store");
       return issuePortUrl(deps, {

@@ -15,7 +15,6 @@ export function addSessionRoutes(
   deps: TaskRouteDeps & {
     readonly access: AccessControl;
     readonly sessions: SessionRelay;
-    readonly sessionsRequireCreate: boolean;
   },
 ): void {
   const { access, sessions } = deps;
@@ -35,8 +34,7 @@ export function addSessionRoutes(
       responses: { 101: { description: "The WebSocket is open and accepts operations." } },
     },
     async ({ requester: user, headers, params: { namespace, name } }, reply) => {
-      await access.demand(user, "work in", { namespace, name });
-      if (deps.sessionsRequireCreate) await access.demand(user, "connect to", { namespace, name });
+      await access.demandSession(user, { namespace, name });
       if (headers["sec-websocket-key"] !== undefined && headers.upgrade === undefined) {
         const message =
           "the WebSocket request arrived without its Upgrade header; a proxy must forward the Upgrade and Connection headers over HTTP/1.1";

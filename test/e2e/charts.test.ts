@@ -102,7 +102,6 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
         },
       },
       deliveryLimits: { runsPerSecond: 50 },
-      sessions: { requireCreate: true },
       rbac: { aggregateToDefaultRoles: false },
       podDisruptionBudgets: { enabled: false },
       networkPolicies: { metricsFrom: [], apiServerFrom: [{ ipBlock: { cidr: "10.0.0.10/32" } }] },

@@ -47,7 +47,7 @@ test("commands, files and terminals of a session work in a Pod", async () => {
   expect((await session.run.wait()).status?.phase).toBe("Succeeded");
 });
 
-test("krt needs both get on the named runs/session and get on runs", async () => {
+test("krt needs get and create on the named runs/session, and get on runs", async () => {
   await using ownSession = await openSession({ runtime: "bash", name: "mine" }, context());
   await using other = await openSession({ runtime: "bash", name: "other" }, context());
   const one = { ...inSessions, resourceNames: [ownSession.run.name] };
@@ -60,6 +60,7 @@ test("krt needs both get on the named runs/session and get on runs", async () =>
   const denied = (what: RegExp) => ({ stdout: "", stderr: expect.stringMatching(what) });
   expect(await exec("both", [one, onRuns("get")], other.run.name)).toMatchObject(denied(/runs\/session/));
   expect(await exec("reader", [onRuns("get", "list", "watch")], "mine")).toMatchObject(denied(/runs\/session/));
+  expect(await exec("auditor", [readAll], "mine")).toMatchObject(denied(/verb create/));
   expect(await exec("blind", [one], "mine")).toMatchObject(denied(/get.*runs/));
 });
 

@@ -61,7 +61,7 @@ beforeAll(async () => {
     addPortUrlRoute(app, ports, { access });
   });
 
-  const deps = { ...ports, access, sessions: relay, sessionsRequireCreate: false, random: systemRandom };
+  const deps = { ...ports, access, sessions: relay, random: systemRandom };
   const callers = new Callers(() => expect.unreachable(), clock);
   gateway = await serveGateway({
     port: 0,

@@ -9,7 +9,6 @@ import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
 import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
 import { relayResults } from "#extension-api/results/relay.ts";
-import { requireCreate } from "#extension-api/server/session-permission.ts";
 import { relayUpload } from "#extension-api/uploads/relay.ts";
 import { keepRunning } from "#gateway/e2b/keep-running.ts";
 import { configMaps, pods } from "#kube/builtin.ts";
@@ -147,7 +146,8 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   await expect(new ArchiveReader(archive, deps).get(batches, batch.metadata)).rejects.toThrow("not found");
   await archive.close();
   const session = { namespace, name: "a" };
-  await expect(requireCreate(deps.client.transport)({ user: "ann", groups: [] }, session)).rejects.toThrow("check");
+  const access = new AccessControl({ transport: deps.client.transport, clock: deps.clock });
+  await expect(access.demandWorkspace({ username: "ann", groups: [] }, session)).rejects.toThrow("check");
   await warn(deps, usedPermissions);
   expect(sorted(usedPermissions)).toEqual(
     sorted([...chartPermissions("rbac/run-extension-api.yaml"), ...chartPermissions("_caller-keys.tpl")]),

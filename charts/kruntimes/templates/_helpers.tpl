@@ -52,11 +52,6 @@ system:serviceaccount:{{ .root.Release.Namespace }}:{{ include "kruntimes.compon
 --installation={{ .Release.Namespace }}/{{ include "kruntimes.fullname" . }}
 {{- end -}}
 
-{{/* Not empty when sessions.requireCreate is set. */}}
-{{- define "kruntimes.sessionsRequireCreate" -}}
-{{- if dig "sessions" "requireCreate" false .Values.AsMap }}true{{ end }}
-{{- end -}}
-
 {{/*
 Not empty if this release installs the CRDs, admission control, the scheduler and the controller. Only one release in a cluster can,
 because the policies of each release would reject the other's writes.

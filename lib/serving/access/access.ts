@@ -16,7 +16,7 @@ const permissions = {
   list: { verb: "list", group, version },
   // The same permission as for sessions through the API server.
   "work in": { verb: "get", group: sessionsGroup, version: sessionsVersion, subresource: "session" },
-  // Required in addition when the chart value sessions.requireCreate is set.
+  // A WebSocket starts with a GET request, but read-only roles with wildcards also grant `get`.
   "connect to": { verb: "create", group: sessionsGroup, version: sessionsVersion, subresource: "session" },
 } as const;
 
@@ -97,6 +97,12 @@ export class AccessControl {
     const resource = `runs.${permission.group}${"subresource" in permission ? `/${permission.subresource}` : ""}`;
     const message = `${user.username} may not ${verb} ${description}: this requires the verb ${permission.verb} on ${resource}`;
     throw new StatusError(failure(403, "Forbidden", denial === "" ? message : `${message} (${denial})`));
+  }
+
+  /** Requires the permissions to run commands in a session. @throws StatusError 403 */
+  async demandSession(user: Requester, session: { readonly namespace: string; readonly name: string }): Promise<void> {
+    await this.demand(user, "work in", session);
+    await this.demand(user, "connect to", session);
   }
 
   /** A session in a workspace can read and change all of its files. @throws StatusError 403 or 503 */

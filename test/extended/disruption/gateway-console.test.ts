@@ -42,7 +42,6 @@ beforeAll(async () => {
   await installPlatform({
     gateway: { ...on, url: `https://127.0.0.1:${port}`, clientCAConfigMap: "kube-root-ca.crt" },
     console: on,
-    sessions: { requireCreate: true },
   });
   own = await testNamespace("doors");
   namespace = own.name;
@@ -100,7 +99,7 @@ test("a kubeconfig with a client certificate calls with its user's permissions",
 test("tasks and sessions work through the gateway, and using a session needs a separate permission", async () => {
   using _ = await forward("gateway", port);
   const creating = onRuns("create", "get", "watch", "patch");
-  await using worker = await as("worker", [creating, { ...inSessions, verbs: ["get", "create"] }]);
+  await using worker = await as("worker", [creating, inSessions]);
   await using creator = await as("creator", [creating]);
   expect(await creator.runTask({ runtime: "bash", source: { inline: "echo a=1 > $KRUNTIME_OUTPUTS" } })).toMatchObject({
     outputs: { a: "1" },
@@ -110,7 +109,7 @@ test("tasks and sessions work through the gateway, and using a session needs a s
   expect((await session.exec("echo in")).stdout).toBe("in\n");
 });
 
-test("with sessions.requireCreate a read-only role cannot connect by either route, and the role edit can", async () => {
+test("a read-only role cannot connect by either route, and the role edit can", async () => {
   using _ = await forward("gateway", port);
   const tokens = {
     auditor: await tokenWith(namespace, "auditor", [readAll]),

@@ -134,7 +134,7 @@ async function start(change: Partial<ServeGatewayOptions>) {
     routes(app) {
       app.server.on("listening", () => app.server.unref());
       addFunctionRoutes(app, { ...deps, router });
-      addSessionRoutes(app, { ...deps, sessions: new SessionRelay(client, link), sessionsRequireCreate: true });
+      addSessionRoutes(app, { ...deps, sessions: new SessionRelay(client, link) });
       addTaskRoutes(app, deps);
       // No time passes, so a long run would reach the default rate limits.
       const limits = { deliveriesPerSecond: 1e9, runsPerSecond: 1e9 };

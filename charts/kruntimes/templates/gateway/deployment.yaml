@@ -1,9 +1,6 @@
 {{- if .Values.gateway.enabled }}
 {{- $args := list "--port=8443" "--probe-port=8080" "--tls-cert-file=/tls/tls.crt" "--tls-key-file=/tls/tls.key" (include "kruntimes.installationFlag" .) }}
 {{- $args = concat $args (include "kruntimes.deliveryLimitFlags" . | fromYamlArray) }}
-{{- if include "kruntimes.sessionsRequireCreate" . }}
-{{- $args = append $args "--sessions-require-create=true" }}
-{{- end }}
 {{- with .Values.gateway.allowedOrigins }}
 {{- $args = append $args (printf "--allowed-origins=%s" (join "," .)) }}
 {{- end }}

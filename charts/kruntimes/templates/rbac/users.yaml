@@ -54,7 +54,7 @@ rules:
   - apiGroups: [functions.kruntimes.io]
     resources: [runs/proxy]
     verbs: [get, create, update, patch, delete]
-  # To work in sessions. create is required when sessions.requireCreate is set.
+  # To work in sessions.
   - apiGroups: [sessions.kruntimes.io]
     resources: [runs/session]
     verbs: [get, create]

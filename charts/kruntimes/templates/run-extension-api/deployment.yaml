@@ -1,9 +1,6 @@
 {{- if .Values.runExtensionAPI.enabled }}
 {{- $network := include "kruntimes.network" (list . "runExtensionAPI") | fromJson }}
 {{- $args := list (printf "--port=%v" $network.port) (printf "--probe-port=%v" $network.metricsPort) "--tls-cert-file=/tls/tls.crt" "--tls-key-file=/tls/tls.key" (include "kruntimes.installationFlag" .) }}
-{{- if include "kruntimes.sessionsRequireCreate" . }}
-{{- $args = append $args "--sessions-require-create=true" }}
-{{- end }}
 {{- $ports := list (dict "name" "api" "containerPort" $network.port) }}
 {{- $volumes := list (dict "name" "tls" "secret" (dict "secretName" (include "kruntimes.extensionApi.secret" .))) }}
 {{- $mounts := list (dict "name" "tls" "mountPath" "/tls" "readOnly" true) }}
