@@ -75,13 +75,13 @@ const sharedFields = {
   ),
   maskedKeys: Type.Optional(
     AtomicList(Type.Object({ name: ObjectName("Name of the Secret."), key: DataKey("Key in the Secret.") }), {
-      description: "Keys of other Secrets, whose values are treated like the values of `maskedSecret`.",
+      description: "Keys of Secrets that an earlier Run may have passed on. The Run needs a Pod that has these Secrets, so that it can mask their values.",
       maxItems: maxMaskedKeys,
     }),
   ),
   maskedSecret: Type.Optional(
     ObjectName(
-      "Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.",
+      "Name of a Secret whose values the agents of release 0.6.0 must mask. Later agents mask every Secret in the Runtime's `spec.secrets`.",
     ),
   ),
 };

@@ -18,7 +18,7 @@ const xmlEntities: Readonly<Record<string, string>> = { "<": "lt", ">": "gt", "&
 const minBase64Length = 6;
 
 /** Returns the base64 of a value, both alone and as a part of a longer string such as `user:password`. */
-function base64Of(value: Buffer): string[] {
+export function base64Of(value: Buffer): string[] {
   // The encoding depends on the value's offset modulo 3. Characters at either end also contain bits of the adjacent
   // bytes.
   const forms = [0, 1, 2].flatMap((offset) => {

@@ -1,3 +1,5 @@
+import { base64Of, withEncodings } from "../logs/encodings.ts";
+
 /** Shorter Secret values, such as a username or a port, may appear in a string by chance. */
 const minRevealedChars = 8;
 
@@ -8,8 +10,8 @@ const boundary = /^-----(BEGIN|END) [^-]*-----$/;
 const key = /^["']?[\w.-]+["']?\s*[:=]\s*/;
 
 /**
- * Returns a check for whether a publicly readable string contains a Secret's value, or one of its lines. A line of
- * configuration counts only if its value is long enough: `kind: Config` in a kubeconfig is not a secret.
+ * Returns a check for whether a publicly readable string contains a Secret's value or one of its lines, in any
+ * encoding that logs mask.
  */
 export function revealing(secrets: readonly string[]): (text: string) => boolean {
   const parts = secretParts(secrets);
@@ -26,20 +28,26 @@ export function maskOutputs(
   return Object.fromEntries(Object.entries(outputs).map(([name, value]) => [name, mask(value)]));
 }
 
+/**
+ * Returns the lines of the values that do not occur by chance. A line of configuration counts only if its value is long
+ * enough: `kind: Config` in a kubeconfig is not a secret.
+ */
+export function revealingLines(secrets: readonly string[]): string[] {
+  return secrets.flatMap((secret) => {
+    const lines = secret.trim().split("\n");
+    if (lines.length === 1) return lines.filter(isLong);
+    return lines.map((line) => line.trim()).filter((line) => !boundary.test(line) && isLong(line.replace(key, "")));
+  });
+}
+
+const isLong = (text: string): boolean => text.length >= minRevealedChars;
+
 /** The longest part comes first, because one part can contain another. */
 function secretParts(secrets: readonly string[]): string[] {
-  const parts = new Set<string>();
-  for (const secret of secrets) {
-    const whole = secret.trim();
-    if (whole.length >= minRevealedChars) parts.add(whole);
-
-    const lines = whole.split("\n");
-    if (lines.length === 1) continue;
-
-    for (const line of lines.map((line) => line.trim())) {
-      if (!boundary.test(line) && line.replace(key, "").length >= minRevealedChars) parts.add(line);
-    }
-  }
-
-  return [...parts].sort((a, b) => b.length - a.length);
+  const values = secrets.map((secret) => secret.trim()).filter(isLong);
+  const parts = [
+    ...values.flatMap((value) => [value, ...base64Of(Buffer.from(value))]),
+    ...withEncodings(revealingLines(values)).map(String),
+  ];
+  return [...new Set(parts)].filter(isLong).sort((a, b) => b.length - a.length);
 }

@@ -11,10 +11,12 @@ export type ReferenceData = ReadonlyMap<string, Uint8Array>;
 export interface References {
   /** Returns all values of an object, or undefined if the Runtime does not list it. */
   read(kind: ReferenceKind, name: string): Promise<ReferenceData | undefined>;
+  /** Returns the values of all listed Secrets. Every attempt calls this. */
+  secretValues(): Promise<readonly Uint8Array[]>;
 }
 
 /** The references of a Runtime that lists no Secrets or ConfigMaps. */
-export const noReferences: References = { read: async () => undefined };
+export const noReferences: References = { read: async () => undefined, secretValues: async () => [] };
 
 /**
  * A Secret, ConfigMap, key or value that the Run needs is unavailable. The message names it and gives advice, and never

@@ -37,6 +37,15 @@ test("reads the current values", async () => {
   expect(await read("db")).toEqual({ password: "two" });
 });
 
+test("the values of all Secrets follow a rotation", async () => {
+  await mount("api", "1", { token: "first" });
+  const references = systemReferences(root);
+  expect((await references.secretValues()).map(String)).toContain("first");
+  await mount("api", "2", { token: "second" });
+  expect((await references.secretValues()).map(String)).toContain("second");
+  expect(await systemReferences(join(root, "without-secrets")).secretValues()).toEqual([]);
+});
+
 test("a caching reader sees a late Secret and a rotation at once, and reads each version only once", async () => {
   const reader = cachingReader();
   const directory = join(root, "secrets", "store");

@@ -13,12 +13,28 @@ const tries = 5;
 
 /** @param root directory with one directory for each kind, as {@link referencePaths} describes */
 export function systemReferences(root: string): References {
+  let readers: (() => Promise<ReferenceData>)[] | undefined;
   return {
     async read(kind, name) {
       const directory = join(root, referencePaths[kind], name);
       return (await isDirectory(directory)) ? readMounted(directory) : undefined;
     },
+    async secretValues() {
+      // The volumes of a Pod never change.
+      readers ??= await readersIn(join(root, referencePaths.Secret));
+      const objects = await Promise.all(readers.map((read) => read()));
+      return objects.flatMap((data) => [...data.values()]);
+    },
   };
+}
+
+/** Returns a caching reader for each volume that is mounted in a directory. */
+async function readersIn(directory: string): Promise<(() => Promise<ReferenceData>)[]> {
+  const names = (await isDirectory(directory)) ? await readdir(directory) : [];
+  return names.map((name) => {
+    const read = cachingReader();
+    return () => read(join(directory, name));
+  });
 }
 
 /** Returns a reader for frequent calls. It reads the files again only if the kubelet has installed a new version. */

@@ -14,4 +14,8 @@ export class MemoryReferences implements References {
   async read(kind: ReferenceKind, name: string): Promise<ReadonlyMap<string, Uint8Array> | undefined> {
     return this.#objects.get(`${kind}/${name}`);
   }
+
+  async secretValues(): Promise<Uint8Array[]> {
+    return [...this.#objects].flatMap(([key, data]) => (key.startsWith("Secret/") ? [...data.values()] : []));
+  }
 }

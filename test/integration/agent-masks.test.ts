@@ -17,7 +17,7 @@ async function logOf(name: string, ...printed: string[]): Promise<string[]> {
   }));
   const { metadata } = await fixture.createRun(name, {
     workspace: { name: "ws" },
-    mode: { task: { shared: { maskedSecret: "of-job" } } },
+    mode: { task: { shared: {} } },
   });
   fixture.start();
   await fixture.assign(name);
@@ -48,12 +48,41 @@ test("a status message that quotes the outputs file hides what the log hides", a
   }));
   await fixture.createRun("step", {
     workspace: { name: "ws" },
-    mode: { task: { shared: { maskedSecret: "of-job" } } },
+    mode: { task: { shared: {} } },
   });
   fixture.start();
   await fixture.assign("step");
   expect((await fixture.untilFinished("step")).message).toContain('"*** ***" is neither KEY=VALUE');
   fixture.crash();
+});
+
+test("a task masks the Secrets that its Runtime lists, although it reads none of them", async () => {
+  fixture.programs.set("ps", () => ({ durationMs: 100, output: [{ data: "curl --user ada:from-the-secret\n" }] }));
+  await fixture.createRun("ps");
+  fixture.start();
+  await fixture.assign("ps");
+  await fixture.untilFinished("ps");
+  fixture.crash();
+  expect(fixture.sink.records[0]?.message).toBe("curl --user ada:***");
+});
+
+test.each([
+  ["a Secret that the step does not read", "from-the-secret"],
+  ["a Secret in base64", Buffer.from("ada:from-the-secret").toString("base64")],
+  ["a value of ::add-mask::", "named/value"],
+  ["such a value in a URL", "https://example.com/?token=named%2Fvalue"],
+])("an output with %s fails the step, and does not reach its status", async (_, value) => {
+  fixture.programs.set("step", () => ({
+    durationMs: 100,
+    output: [{ data: "::add-mask::named/value\n" }],
+    writesFiles: [{ path: "$KRUNTIME_OUTPUTS", content: `token=${value}\n` }],
+  }));
+  await fixture.createRun("step", { workspace: { name: "ws" }, mode: { task: { shared: {} } } });
+  fixture.start();
+  await fixture.assign("step");
+  const status = await fixture.untilFinished("step");
+  fixture.crash();
+  expect([status.reason, JSON.stringify(status).includes(value)]).toEqual(["OutputsInvalid", false]);
 });
 
 test("the encodings of a secret are masked, as on GitHub", async () => {

@@ -91,6 +91,7 @@ export function childRun(input: ChildRunInput): ChildRunResult {
 
   const ownEnv = [...(input.callerEnvNames ?? []), ...step.env.keys()];
   const shared = {
+    // Rolling upgrade from 0.6.0: its agents mask only the Secrets that a Run names.
     maskedSecret: workflowSecrets,
     ...(ownEnv.length > 0 && { ownEnv }),
     ...(input.hasDependentStep && { strict: true }),

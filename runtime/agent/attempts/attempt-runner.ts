@@ -149,7 +149,7 @@ export class AttemptRunner {
       case "prepare":
         this.#runEffect(async (signal) => {
           this.#prepared = await prepare(this.#context, this.run, this.#attempt.layout, signal);
-          this.#attempt.log.keepSecret(this.#prepared.variables?.secrets ?? []);
+          await this.#attempt.log.maskSecrets(this.#prepared.variables?.secrets ?? []);
           const { event, commit } = this.#prepared;
           if (commit && !(await reportCommit(this.#context, this.#attempt, commit))) return { type: "FENCED" };
           if (event.type !== "PREPARED" || this.#identity === undefined) return event;

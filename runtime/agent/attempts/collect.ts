@@ -58,7 +58,7 @@ function revealedBy(outputs: Readonly<Record<string, string>>, secrets: readonly
   if (name === undefined || text === undefined) return undefined;
 
   const which = holds(name) ? "the name of an output" : `output "${name}"`;
-  return `${which} contains the value of a Secret, and outputs are visible to anyone who can read the Run; write the value to a file instead`;
+  return `${which} contains the value of a Secret or of ::add-mask::, and outputs are visible to anyone who can read the Run; write the value to a file instead`;
 }
 
 /** Counts the artifacts. The upload, not this function, rejects too many artifacts or a replaced directory. */

@@ -13,7 +13,8 @@ import type { RunFailureReason } from "#api/status/reasons.ts";
 import { isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { type ExecuteRequest, ExecutionNotFoundError } from "#runtime/executor-client.ts";
-import { revealing } from "#runtime/outputs/revealing.ts";
+import { textMask } from "#runtime/logs/text-mask.ts";
+import { revealing, revealingLines } from "#runtime/outputs/revealing.ts";
 import { putSegment, type Segment } from "#stores/batch-results.ts";
 import { ArtifactInvalidError, ArtifactMissingError, type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { parseDuration } from "#util/duration.ts";
@@ -48,6 +49,12 @@ const maxStagedBytes = 64 * 1024 * 1024;
 
 /** Rolling upgrade from 0.6.0: its controller requires `usesFiles`. */
 const noItems = { succeeded: "", failed: "", held: "", segments: 0, startupMs: 0, workMs: 0, usesFiles: true };
+
+/** Results are data, so the short values of Secrets that the Batch does not read, such as a port, must not change them. */
+function resultMasking({ log }: Attempt) {
+  const secrets = [...log.secrets, ...revealingLines(log.allSecrets)];
+  return { secrets, mask: textMask(secrets) };
+}
 
 export const chunkMode = (context: ChunkModeContext, attempt: Attempt): RunMode => {
   let inputs: Omit<PreparedAttempt, "event"> = {};
@@ -133,7 +140,7 @@ async function runChunk(
           sourceLinks,
           batchUid,
           limits: deps.artifactLimits.tree,
-          reveals: revealing(attempt.log.secrets),
+          reveals: revealing(attempt.log.allSecrets),
           reserve: context.pools.disk.reserver(signal),
           withStore: withRequiredStore,
         })
@@ -152,7 +159,7 @@ async function runChunk(
       itemsRoot: directories && root,
       itemTimeoutMs: parseDuration(spec.itemTimeout),
       readIntervalMs: readIntervalOf(spec),
-      masking: attempt.log,
+      masking: resultMasking(attempt),
       store: deps.store && store,
       checkpoint,
       killLeftovers: () => killAttempt(deps, attempt.id, "cancelled", signal),

@@ -1,8 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
-import { sharedOf } from "#api/runs/spec.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
-import { sharedMasks } from "#runtime/agent/sharing/masks.ts";
+import { type RegisteredMasks, registeredMasks } from "#runtime/agent/sharing/masks.ts";
 import type { ExecutionId } from "#runtime/executor-client.ts";
 import { withEncodings } from "#runtime/logs/encodings.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
@@ -18,16 +17,17 @@ export class AttemptLog {
   #secrets: readonly string[] | undefined;
   #tokens: readonly string[] = [];
   #log: RunLog | undefined;
-  /** Values that the log of a workflow step masks in addition to the step's own Secrets. */
-  #sharedSecrets: readonly Buffer[] = [];
-  /** The values of `shared.maskedSecret` and `shared.maskedKeys`, which an earlier Run may have passed on. */
-  #maskedSecretValues: readonly string[] = [];
+  /** All Secrets that the Runtime lists, because `ps` shows the arguments of the other Runs on the Pod. */
+  #listed: readonly Uint8Array[] = [];
+  #registered: RegisteredMasks | undefined;
+  /** The masked values in all of their encodings, apart from the tokens. */
+  #patterns: readonly Buffer[] = [];
   /** Built on first use, because most attempts never report an error. */
   #mask: TextMask | undefined;
 
   /** Masks a message before it leaves the agent. It hides every value that the log hides at that time. */
   readonly mask: TextMask = (text) => {
-    this.#mask ??= textMask([...this.secrets, ...this.#tokens, ...this.#sharedSecrets.map(String)]);
+    this.#mask ??= textMask([...this.#tokens, ...this.#patterns.map(String)]);
     return this.#mask(text);
   };
 
@@ -40,20 +40,22 @@ export class AttemptLog {
     return this.#secrets ?? [];
   }
 
-  /**
-   * The Secret values that outputs and artifact names must not contain. Values from `::add-mask::` are allowed there.
-   */
+  /** The values that the log masks. Outputs and artifact names must not contain them. */
   get allSecrets(): readonly string[] {
-    return [...this.secrets, ...this.#tokens, ...this.#maskedSecretValues];
+    const listed = this.#listed.map((value) => Buffer.from(value).toString());
+    return [...this.secrets, ...this.#tokens, ...listed, ...(this.#registered?.lines ?? [])];
   }
 
   get finalRecordCount(): number | undefined {
     return this.#log?.finalRecordCount;
   }
 
-  keepSecret(secrets: readonly string[]): void {
+  /** Masks the Secret values that the program has received, and the current values of the Runtime's Secrets. */
+  async maskSecrets(secrets: readonly string[]): Promise<void> {
     this.#secrets = secrets;
-    this.#mask = undefined;
+    this.#maskAlso(secrets);
+    this.#listed = await this.#deps.references.secretValues();
+    this.#maskAlso(this.#listed);
   }
 
   /** Replaces the masked tokens. Unlike Secret values, they change while the program runs. */
@@ -63,32 +65,34 @@ export class AttemptLog {
     this.#log?.maskTokens(secretPatterns(withEncodings(tokens)));
   }
 
-  #keepShared(secrets: readonly Buffer[]): void {
-    this.#sharedSecrets = secrets;
+  #maskAlso(values: readonly (string | Uint8Array)[]): readonly Buffer[] {
+    if (values.length === 0) return this.#patterns;
+
+    this.#patterns = secretPatterns([...this.#patterns, ...withEncodings(values)]);
     this.#mask = undefined;
+    return this.#patterns;
   }
 
-  async #sharedMasks(run: Run): Promise<Partial<RunLogOptions>> {
+  /** Masks the values that earlier Runs in the workspace have registered, and lets this Run register more. */
+  async #followMaskCommands(run: Run): Promise<Partial<RunLogOptions>> {
     const workspace = sharesIn(run);
-    if (workspace === undefined) return {};
+    if (workspace === undefined || this.#log !== undefined) return {};
 
     const hasToken = (value: string) => this.#tokens.some((token) => value.includes(token));
-    const shared = await sharedMasks(this.#deps, { workspace, ...sharedOf(run.spec) }, this.secrets, hasToken);
-    this.#keepShared(shared.secrets);
-    this.#maskedSecretValues = shared.secretValues;
+    const registered = await registeredMasks(this.#deps, workspace, hasToken);
+    this.#registered = registered;
+    this.#maskAlso([...registered.lines]);
     return {
-      secrets: shared.secrets,
       onMasks: async (values) => {
-        const patterns = await shared.onMasks?.(values);
-        if (patterns !== undefined) this.#keepShared(patterns);
-        return patterns;
+        const added = await registered.add(values);
+        return added && this.#maskAlso(added);
       },
     };
   }
 
   open(id: ExecutionId, masks: Partial<RunLogOptions> = {}): RunLog {
     const { sink, clock, logLimits: limits } = this.#deps;
-    this.#log ??= new RunLog({ ...id, sink, clock, limits, secrets: secretPatterns(this.secrets), ...masks });
+    this.#log ??= new RunLog({ ...id, sink, clock, limits, secrets: this.#patterns, ...masks });
     if (this.#tokens.length > 0) this.maskTokens(this.#tokens);
     return this.#log;
   }
@@ -101,9 +105,9 @@ export class AttemptLog {
     const reloadedSecrets = this.#secrets
       ? undefined
       : await secretsNow(run.spec, new Lookup(references, self.runtime));
-    if (reloadedSecrets !== undefined) this.keepSecret(reloadedSecrets.secrets);
+    if (reloadedSecrets !== undefined) await this.maskSecrets(reloadedSecrets.secrets);
 
-    const log = this.open(id, await this.#sharedMasks(run));
+    const log = this.open(id, await this.#followMaskCommands(run));
     if (reloadedSecrets !== undefined)
       await log.system("the agent restarted; earlier records are in the log of its previous container");
     if (reloadedSecrets?.isComplete === false) {

@@ -121,7 +121,7 @@ export class ServiceMode implements RunMode {
       await (await attempt.log.openFor(attempt.run, attempt.id)).end();
     } else if (this.host === undefined) {
       const reloaded = await reloadVariables(this.#context, attempt.run, attempt.layout);
-      attempt.log.keepSecret(reloaded.variables.secrets);
+      await attempt.log.maskSecrets(reloaded.variables.secrets);
       const event = await this.start(reloaded, shutdownSignal);
       if (event.type !== "STARTED") return control.send(event);
 
