@@ -45,7 +45,7 @@ export interface ArtifactStore {
  */
 export interface LogStore {
   /** As {@link ArtifactStore.put}. */
-  put(target: LogTarget, bytes: AsyncIterable<Uint8Array>, options: LogPutOptions): Promise<unknown>;
+  put(target: LogTarget, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<unknown>;
   /** @throws ArtifactMissingError if no log was stored */
   open(target: LogTarget): Promise<OpenedArtifact>;
   /** Removes the logs of a Run and leaves its artifacts. */
@@ -113,14 +113,6 @@ export interface PutOptions {
   readonly signal?: AbortSignal;
   /** Called periodically while the store works on an upload without reading its bytes. */
   readonly onProgress?: (() => void) | undefined;
-}
-
-export interface LogPutOptions extends PutOptions {
-  /**
-   * Lets the store return before a new log is on the disk. If the machine then crashes, the log can be missing or
-   * damaged, which readers detect with gzip's checksum. A log that replaces a stored log is always synced.
-   */
-  readonly maySkipSync?: boolean;
 }
 
 export interface StoredArtifact {

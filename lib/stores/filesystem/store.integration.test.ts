@@ -364,46 +364,18 @@ describe.each([
     expect(writes.slice(0, 3)).toEqual(["write", "sync", "rename marker"]);
   });
 
-  describe("with a log that may skip the sync", () => {
-    const log = { runUid: target.runUid, attempt: 1 };
+  test("a log and all of its directories are synced before the store acknowledges it", async () => {
+    const { open, files } = await make();
+    const synced: string[] = [];
+    const fail = (call: string, path: string) => {
+      if (call.startsWith("sync")) synced.push(path.slice(files.root.length + 1).replace(/incoming-.*/, "incoming"));
+      return undefined;
+    };
+
+    await open({ faults: { fail } }).logs.put({ runUid: target.runUid, attempt: 1 }, stream("first"), { maxBytes });
+
     const run = `runs/${target.runUid}`;
-
-    /** Stores such a log, and returns a function that lists the paths that were synced since its last call. */
-    async function storeLog() {
-      const { open, files } = await make();
-      const synced: string[] = [];
-      const fail = (call: string, path: string) => {
-        if (call.startsWith("sync")) synced.push(path.slice(files.root.length + 1).replace(/incoming-.*/, "incoming"));
-        return undefined;
-      };
-
-      const store = open({ faults: { fail } });
-      await store.logs.put(log, stream("first"), { maxBytes, maySkipSync: true });
-      return { store, takeSynced: () => synced.splice(0) };
-    }
-
-    test("only the owner marker is synced", async () => {
-      const { store, takeSynced } = await storeLog();
-      expect(takeSynced()).toEqual([`${run}/incoming`]);
-
-      const opened = await store.logs.open(log);
-      expect(Buffer.from(await readAll(opened.read())).toString()).toBe("first");
-      await opened.close();
-    });
-
-    test("a log that replaces a stored log is synced, so that a crash cannot destroy both", async () => {
-      const { store, takeSynced } = await storeLog();
-      takeSynced();
-      await store.logs.put(log, stream("second"), { maxBytes, maySkipSync: true });
-      expect(takeSynced()).toEqual([`${run}/incoming`, `${run}/logs`, run, "runs"]);
-    });
-
-    test("a later artifact also syncs the directory that the log has created", async () => {
-      const { store, takeSynced } = await storeLog();
-      takeSynced();
-      await store.put(target, stream("content"), { maxBytes });
-      expect(takeSynced()).toEqual([`${run}/incoming`, `${run}/artifacts`, run, "runs"]);
-    });
+    expect(synced).toEqual([`${run}/incoming`, `${run}/incoming`, `${run}/logs`, run, "runs"]);
   });
 
   test("a volume failure during a read is a store error", async () => {

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { type Files, type FileWriter, isFilesError } from "#files/port.ts";
+import { type Files, isFilesError } from "#files/port.ts";
 import { mapStoreErrors, missingError, otherStoreError } from "#stores/errors.ts";
 import { checkSpace } from "#stores/free-space.ts";
 import {
@@ -21,9 +21,7 @@ import {
   addLog,
   type CacheObject,
   type CacheStore,
-  type LogPutOptions,
   type LogStore,
-  type LogTarget,
   type OpenedArtifact,
   type PutOptions,
   type Store,
@@ -47,7 +45,6 @@ export interface FilesystemStoreOptions {
   readonly freeBytes?: () => Promise<number | undefined>;
 }
 
-type Fill = (file: FileWriter) => Promise<void>;
 
 /** More files than any Run stores. */
 const maxEntries = 1_000_000;
@@ -70,7 +67,7 @@ class FilesystemStore implements Store {
   }
 
   readonly logs: LogStore = {
-    put: (target, bytes, options) => this.#putLog(target, bytes, options),
+    put: (target, bytes, options) => this.#put(target.runUid, logPath(target), bytes, options),
     open: async (target) => this.#open(await this.#readable(target.runUid, logPath(target))),
     delete: (runUid) =>
       mapStoreErrors(async () => {
@@ -94,7 +91,7 @@ class FilesystemStore implements Store {
         const path = objectPath(area(), name);
         await mapStoreErrors(() => this.#files.makeDirectory(directory));
         const { bytes, result } = measure(path, source, options);
-        await this.#replace(directory, this.#path(path), 0o640, (file) => writeDurably(file, bytes));
+        await this.#replace(directory, this.#path(path), bytes, 0o640);
         return result();
       },
       open: async (name) => this.#open(objectPath(area(), name)),
@@ -130,30 +127,16 @@ class FilesystemStore implements Store {
     await checkSpace(path, options, async () => this.#options.freeBytes?.());
     await mapStoreErrors(() => this.#claimOwnership(runUid));
     const { bytes, result } = measure(path, source, options);
-    await this.#replace(run, this.#path(path), 0o640, (file) => writeDurably(file, bytes));
-    // Even an existing directory may not be on the disk yet, because a log may have created it.
+    await this.#replace(run, this.#path(path), bytes, 0o640);
     await this.#syncDirectories(dirname(this.#path(path)), run, dirname(run));
     return { location: this.#locationOf(path), ...result() };
   }
 
-  async #putLog(target: LogTarget, source: AsyncIterable<Uint8Array>, options: LogPutOptions): Promise<unknown> {
-    const path = logPath(target);
-    const isStored = async () => (await mapStoreErrors(() => this.#files.stat(this.#path(path)))) !== undefined;
-    if (!options.maySkipSync || (await isStored())) return this.#put(target.runUid, path, source, options);
-
-    options.signal?.throwIfAborted();
-    await mapStoreErrors(() => this.#claimOwnership(target.runUid));
-    const { bytes } = measure(path, source, options);
-    return this.#replace(this.#path(runPath(target.runUid)), this.#path(path), 0o640, async (file) => {
-      for await (const chunk of bytes) await mapStoreErrors(() => file.write(chunk));
-    });
-  }
-
-  /** Fills a temporary file, and renames it. If `fill` syncs it, a crash leaves the file either complete or absent. */
-  async #replace(run: string, path: string, mode: number, fill: Fill): Promise<void> {
+  /** Writes and syncs a temporary file, and renames it. After a crash, the file is either complete or absent. */
+  async #replace(run: string, path: string, bytes: AsyncIterable<Uint8Array>, mode: number): Promise<void> {
     const temporary = `${run}/incoming-${this.#options.random.uuid()}`;
     try {
-      await this.#write(temporary, mode, fill);
+      await this.#write(temporary, bytes, mode);
       await mapStoreErrors(async () => {
         await this.#files.makeDirectory(dirname(path));
         await this.#files.rename(temporary, path);
@@ -169,10 +152,10 @@ class FilesystemStore implements Store {
     await mapStoreErrors(() => Promise.all(paths.map((path) => this.#files.syncDirectory(path))));
   }
 
-  async #write(temporary: string, mode: number, fill: Fill): Promise<void> {
+  async #write(temporary: string, bytes: AsyncIterable<Uint8Array>, mode: number): Promise<void> {
     const writer = await mapStoreErrors(() => this.#files.createFile(temporary, mode));
     try {
-      await fill(writer);
+      await writeDurably(writer, bytes);
     } finally {
       await mapStoreErrors(() => writer.close());
     }
@@ -317,7 +300,7 @@ class FilesystemStore implements Store {
       await this.#files.makeDirectory(run);
       // A marker that a crash left empty would make the Run's files belong to no one.
       const content = only(Buffer.from(encodeOwner(this.owner)));
-      await this.#replace(run, `${run}/${ownerMarkerName}`, 0o644, (file) => writeDurably(file, content));
+      await this.#replace(run, `${run}/${ownerMarkerName}`, content, 0o644);
     } else if (!isOwner(marker, this.#options.owner)) {
       throw foreignError(runUid);
     }

@@ -127,21 +127,6 @@ test("a short attempt is uploaded once, and leaves no timer", async () => {
   expect([uploads(), clock.pending]).toEqual([1, 0]);
 });
 
-test("a checkpoint must be synced, and only the finished log may skip the sync", async () => {
-  const clock = new VirtualClock();
-  const skips: boolean[] = [];
-  const put: Store["logs"]["put"] = (log, bytes, options) => {
-    skips.push(options.maySkipSync ?? false);
-    return store.logs.put(log, bytes, options);
-  };
-
-  const keeper = keeperWith({ clock, store: { ...store.logs, put } });
-  keeper.copy([record], [Buffer.from("one\n")]);
-  await clock.elapse(30_000);
-  await kept(keeper);
-  expect(skips).toEqual([false, true]);
-});
-
 test("a running attempt's output is stored within 30 seconds despite a failure, and silence costs nothing", async () => {
   const { clock, print, uploads } = uploading(async (upload) => {
     if (upload === 1) throw new StoreUnavailableError("down");

@@ -1,7 +1,7 @@
 import { createGzip, gzipSync } from "node:zlib";
 import type { Printable } from "#api/logs/lines.ts";
 import { type LogSpool, logKey, type OpenedLog } from "#runtime/logs/spool.ts";
-import { ArtifactMissingError, isRetryable, type LogPutOptions, type LogStore, type LogTarget } from "#stores/port.ts";
+import { ArtifactMissingError, isRetryable, type LogStore, type LogTarget } from "#stores/port.ts";
 import { only, through } from "#stores/streams.ts";
 import type { BasePorts } from "#system/ports.ts";
 import { Semaphore } from "#util/semaphore.ts";
@@ -34,7 +34,6 @@ const minUnstoredBytes = 64 * 1024;
 /** Up to this size, reading and compressing a log costs less than setting up the streams for it. */
 const maxShortBytes = 16 * 1024;
 
-type UploadOptions = Pick<LogPutOptions, "maySkipSync"> & { readonly signal: AbortSignal };
 
 /**
  * Stores the logs of attempts and reads them back. All uploads run in the background, so no Run waits for them.
@@ -54,7 +53,7 @@ export class LogKeeper {
 
   constructor(deps: KeeperDeps) {
     this.#deps = deps;
-    this.#checkpoints = new Checkpoints({ ...deps, upload: (target, signal) => this.#upload(target, { signal }) });
+    this.#checkpoints = new Checkpoints({ ...deps, upload: (target, signal) => this.#upload(target, signal) });
   }
 
   /** Lets uploads sweep a full store. The sweep also trims logs, so it is created after this keeper. */
@@ -157,8 +156,7 @@ export class LogKeeper {
       timeout.abort(new Error("the upload to the store did not finish within ten minutes")),
     );
     const signal = AbortSignal.any([shutdownSignal, timeout.signal]);
-    // No status refers to a log. Only a crash of the node before the kernel has written it can lose it.
-    const put = () => this.#upload(target, { signal, maySkipSync: true });
+    const put = () => this.#upload(target, signal);
     try {
       await this.#checkpoints.end(target);
       const retryOptions = { clock, random, signal, isTransient: isRetryable, baseMs: 200, maxMs: 10_000 };
@@ -173,15 +171,15 @@ export class LogKeeper {
     }
   }
 
-  #upload(target: LogTarget, options: UploadOptions): Promise<void> {
-    return withReclaim(this.#reclaim, options.signal, () => this.#put(target, options));
+  #upload(target: LogTarget, signal: AbortSignal): Promise<void> {
+    return withReclaim(this.#reclaim, signal, () => this.#put(target, signal));
   }
 
-  async #put(target: LogTarget, options: UploadOptions): Promise<void> {
+  async #put(target: LogTarget, signal: AbortSignal): Promise<void> {
     const { store, budgetBytes } = this.#deps;
     const log = await this.open(target);
     try {
-      await store?.put(target, log.read(), { ...options, maxBytes: budgetBytes });
+      await store?.put(target, log.read(), { signal, maxBytes: budgetBytes });
     } finally {
       await log.close();
     }
