@@ -1,4 +1,5 @@
 import { tlsLink } from "#agent-link/links.ts";
+import { allAddresses } from "#process/server-lifecycle.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { readOptionalCa } from "#process/certificate-files.ts";
@@ -70,7 +71,7 @@ export async function main(args: readonly string[]): Promise<void> {
     lingerMs,
     ...auth,
     port: flags.port,
-    host: "::",
+    host: allAddresses,
     pair: component.initialPair,
     allowedOrigins: flags.allowedOrigins,
     deliveryLimits: flags.deliveryLimits,

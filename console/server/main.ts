@@ -1,4 +1,5 @@
 import { createClient } from "#kube/client.ts";
+import { allAddresses } from "#process/server-lifecycle.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { UsageError } from "#process/flags.ts";
 import { single } from "#process/metrics.ts";
@@ -41,7 +42,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const running = await serveConsole({
     ...ports,
     port: flags.port,
-    host: "::",
+    host: allAddresses,
     tls: component.initialPair,
     key,
     authenticator: tokenAuthenticator({ connect, clock: ports.clock }),

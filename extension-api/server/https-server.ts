@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { allAddresses } from "#process/server-lifecycle.ts";
 import type { Server } from "node:https";
 import type { TLSSocket } from "node:tls";
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from "fastify";
@@ -142,7 +143,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
   const { server } = api;
   // Node would drop all headers after the first 2,000, and the user name comes after the groups.
   server.maxHeadersCount = 0;
-  const listen = () => api.listen({ port: options.port, host: "::" });
+  const listen = () => api.listen({ port: options.port, host: allAddresses });
   const served = await serving(server, {
     connections: maxConnections,
     lingerMs: options.lingerMs,

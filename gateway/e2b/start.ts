@@ -1,4 +1,5 @@
 import { followKeyPair, readKeyPair } from "#process/certificate-files.ts";
+import { allAddresses } from "#process/server-lifecycle.ts";
 import type { HttpServer } from "#process/http-server.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import type { E2bFlags } from "./flags.ts";
@@ -11,7 +12,7 @@ export async function startE2bServer(
   signal: AbortSignal,
 ): Promise<HttpServer> {
   const pair = await readKeyPair(certificate);
-  const server = await serveE2b({ ...deps, ...flags, base: () => base, host: "::", pair, lingerMs });
+  const server = await serveE2b({ ...deps, ...flags, base: () => base, host: allAddresses, pair, lingerMs });
   void followKeyPair(certificate, pair, (next) => server.useKeyPair(next), { ...deps, signal });
   return server;
 }

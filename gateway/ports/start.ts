@@ -1,4 +1,5 @@
 import { followKeyPair, readKeyPair } from "#process/certificate-files.ts";
+import { allAddresses } from "#process/server-lifecycle.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import type { Logger } from "#system/ports.ts";
 import type { PortConnectionsDeps } from "./connections.ts";
@@ -12,7 +13,7 @@ export async function startPortServer(
   signal: AbortSignal,
 ) {
   const pair = await readKeyPair(certificate);
-  const server = await servePorts({ ...deps, site: () => site, host: "::", port, pair, lingerMs });
+  const server = await servePorts({ ...deps, site: () => site, host: allAddresses, port, pair, lingerMs });
   void followKeyPair(certificate, pair, (next) => server.useKeyPair(next), { ...deps, signal });
   return server;
 }

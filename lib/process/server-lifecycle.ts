@@ -7,6 +7,12 @@ import { Server as TlsServer } from "node:tls";
 import type { Logger } from "#system/ports.ts";
 import { connectionCloser, limitConnections } from "./server-limits.ts";
 
+/**
+ * The host of a server in a Pod. Node.js then listens on `::`, or on `0.0.0.0` if the kernel has no IPv6. Fastify would
+ * replace an undefined host with `localhost`.
+ */
+export const allAddresses = "";
+
 export const contextOf = ({ cert, key, clientCa }: KeyPair) => ({
   cert,
   key,
