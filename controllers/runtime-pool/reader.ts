@@ -36,12 +36,13 @@ const isCurrent = (reader: PodTemplateSpec, { artifactStore }: Runtime["spec"]):
 
 /**
  * The reader has no RuntimeClass, because it runs no user code and port forwarding cannot reach a Pod in a sandbox such
- * as gVisor. Kubernetes accepts `overhead` only with a RuntimeClass.
+ * as gVisor. Kubernetes accepts `overhead` only with a RuntimeClass. The reader gets no devices, which the pool needs.
  *
  * @param pool the pool's template, from which the reader inherits its placement and user
  */
 export function readerTemplate(pool: PodTemplateSpec): PodTemplateSpec {
-  const { initContainers = [], volumes = [], runtimeClassName: _class, overhead: _overhead, ...spec } = pool.spec;
+  const { runtimeClassName: _class, overhead: _overhead, resourceClaims: _claims, ...inherited } = pool.spec;
+  const { initContainers = [], volumes = [], ...spec } = inherited;
   const containers = initContainers
     .filter(({ name }) => name === podContainers.agent)
     .map(({ restartPolicy: _policy, lifecycle: _hook, ...agent }) => ({
@@ -51,15 +52,29 @@ export function readerTemplate(pool: PodTemplateSpec): PodTemplateSpec {
         ({ name }) => name !== podVolumes.workspace && name !== podVolumes.executor,
       ),
     }));
+  const tolerations = [...(spec.tolerations ?? []), ...deviceTolerations(pool)];
   const mounted = new Set(containers.flatMap(({ volumeMounts }) => volumeMounts.map(({ name }) => name)));
   return {
     ...pool,
     spec: {
       ...spec,
+      ...(tolerations.length > 0 && { tolerations }),
       containers,
       volumes: volumes.filter(({ name }) => mounted.has(name)),
       // Nothing satisfies this gate, so the Pod is never ready and gets no Runs or workspaces.
       readinessGates: [{ conditionType: "kruntimes.io/takes-runs" }],
     },
   };
+}
+
+/**
+ * The admission plugin ExtendedResourceToleration lets a Pod that requests a device onto the nodes that are tainted for
+ * it. The reader has the pool's node selector, so it needs the same tolerations.
+ */
+function deviceTolerations({ spec: { initContainers = [], containers } }: PodTemplateSpec) {
+  // Kubernetes requires a limit for each extended resource, whose name has a domain.
+  const limited = [...initContainers, ...containers].flatMap(({ resources }) => Object.keys(resources?.limits ?? {}));
+  return [...new Set(limited)]
+    .filter((name) => name.includes("/"))
+    .map((key) => ({ key, operator: "Exists", effect: "NoSchedule" }));
 }
