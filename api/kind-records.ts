@@ -383,7 +383,8 @@ const workflowRun = defineKind({
 
 const workflowAction = defineKind({
   resource: resources.workflowActions,
-  shortNames: ["wfa"],
+  // Argo Workflows also has `workflowactions` and `wfa`, and kubectl can resolve them to its objects.
+  shortNames: ["kwfa", "wfa"],
   description:
     "A WorkflowAction asks the workflow controller to suspend, resume, stop, terminate or retry a WorkflowRun, or to skip a job.",
   columns: [

@@ -8,7 +8,7 @@
 #
 #   kubectl apply -f examples/actions
 #   kubectl create -f examples/actions/requests/approve.yaml
-#   kubectl get workflowactions
+#   kubectl get kwfa
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

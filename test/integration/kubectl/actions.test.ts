@@ -115,7 +115,7 @@ test("get wfa shows target, action, phase and age, and wide output adds the reas
       .trimEnd()
       .split("\n")
       .map((line) => line.trim().split(/ {2,}/));
-  const [head, ...rows] = await table("get wfa");
+  const [head, ...rows] = await table("get kwfa");
   expect(head).toEqual(["NAME", "TARGET", "ACTION", "PHASE", "AGE"]);
   const row = rows.find(([name]) => name?.startsWith("nobody-"));
   expect(row?.slice(1)).toEqual(["nobody", "Stop", "Failed", expect.stringMatching(/s$/)]);
