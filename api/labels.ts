@@ -148,7 +148,7 @@ export const annotations = {
   cordoned: "kruntimes.io/cordoned",
   /** On a Runtime Pod that was already draining, the time at which its node was cordoned (RFC 3339). */
   cordonedAt: "kruntimes.io/cordoned-at",
-  /** On a Runtime Pod, "true" if its Runtime has `saveWorkspaces`, or had it when the Runtime was deleted. */
+  /** On a Runtime Pod, "true" if its Runtime saves workspaces, or did so when the Runtime was deleted. */
   savesWorkspaces: "kruntimes.io/saves-workspaces",
   /** On a PersistentWorkspace, the result of the agent's latest save or restore, as JSON. */
   transferReport: "kruntimes.io/transfer-report",

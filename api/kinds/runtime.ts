@@ -499,7 +499,7 @@ export const RuntimeSpec = Type.Object(
     saveWorkspaces: Type.Optional(
       Type.Boolean({
         description:
-          "If true, workspaces are saved to the artifact store before their Pod is removed. Jobs and sessions then continue on another Pod, and you can restore other workspaces. Requires `artifactStore`.",
+          "If true, workspaces are saved to the artifact store before their Pod is removed. Jobs and sessions then continue on another Pod, and you can restore other workspaces. Defaults to true if the Runtime has an `artifactStore`, which saving requires.",
       }),
     ),
     rollout: Type.Optional(Rollout),

@@ -109,9 +109,13 @@ export function waitTimeoutOf(spec: Pick<RuntimeSpec, "drain" | "rollout">): num
 export const logBudgetOf = ({ artifactStore }: RuntimeSpec): number =>
   artifactStore === undefined ? 0 : (artifactStore.logBudgetBytes ?? 256 * 1024 * 1024);
 
+/** A Runtime that has a store saves its workspaces unless it opts out. A missing Runtime saves nothing. */
+export const savesWorkspaces = (spec: RuntimeSpec | undefined): boolean =>
+  spec?.artifactStore !== undefined && spec.saveWorkspaces !== false;
+
 /** Returns 0 if the Runtime does not save the files of failed jobs. */
-export const failedJobBudgetOf = ({ artifactStore, saveWorkspaces }: RuntimeSpec): number =>
-  saveWorkspaces ? (artifactStore?.failedJobBudgetBytes ?? 2 * 1024 ** 3) : 0;
+export const failedJobBudgetOf = (spec: RuntimeSpec): number =>
+  savesWorkspaces(spec) ? (spec.artifactStore?.failedJobBudgetBytes ?? 2 * 1024 ** 3) : 0;
 
 /**
  * Returns the number of warm isolated Pods and the maximum number. The default maximum allows a replacement for each

@@ -2,6 +2,7 @@
  * When the Pod of a session is deleted, the session moves: the agent saves its files as for a pause, and the Run is
  * scheduled again at once.
  */
+import { savesWorkspaces } from "../runtimes/spec.ts";
 import type { Run, RunSpec, RunStatus } from "../kinds/run.ts";
 import type { RuntimeSpec } from "../kinds/runtime.ts";
 
@@ -9,11 +10,11 @@ import type { RuntimeSpec } from "../kinds/runtime.ts";
 export const canChangePods = ({ mode, workspace }: RunSpec): boolean =>
   mode?.session !== undefined && workspace === undefined && !mode.session.pauseOnDrain;
 
-/** Saved files can contain secrets, so either the Runtime or the session must have asked for automatic saves. */
+/** Saved files can contain secrets. If the Runtime has turned saves off, the session itself must have asked for them. */
 export const movesWithItsFiles = (spec: RunSpec, runtime: RuntimeSpec | undefined): boolean =>
   runtime !== undefined &&
   canChangePods(spec) &&
-  (runtime.saveWorkspaces === true || spec.mode?.session?.pauseOnTimeout === true);
+  (savesWorkspaces(runtime) || spec.mode?.session?.pauseOnTimeout === true);
 
 /** Whether the session has left its Pod, and is not Ready on the next Pod yet. */
 export const isMoving = (status: Pick<RunStatus, "moveTime" | "snapshot"> | undefined): boolean =>

@@ -3,7 +3,6 @@
 artifacts:
   included:
     enabled: true
-  saveWorkspaces: true
 
 # Where the kernel allows it, Runs that share a Pod cannot read or delete each other's files.
 confinement: BestEffort

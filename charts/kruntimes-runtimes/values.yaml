@@ -68,7 +68,7 @@ artifacts:
   # included store needs twice its size during the upload.
   maxArtifactBytes: null
   # Saves workspaces to the store before their Pod is removed, so that jobs and sessions continue on another Pod. Has no effect without a store.
-  saveWorkspaces: false
+  saveWorkspaces: true
   # Name of the PersistentVolumeClaim for the volume.
   claimName: artifacts
   # Creates the PersistentVolumeClaim. The claim is kept when you uninstall the release. Set this to `false` to use an existing

@@ -63,7 +63,7 @@ function notSaved({ metadata, status }: PersistentWorkspace): CliError {
   return new CliError(`workspace ${metadata.name} is not saved${error ? `: ${error}` : ""}`, {
     advice:
       status?.phase === "Lost"
-        ? "A workspace is saved only if its Runtime has spec.saveWorkspaces, and its Pod is removed with notice."
+        ? "A workspace is saved only if its Runtime has an artifact store and its Pod is removed with notice. spec.saveWorkspaces must not be false."
         : "To save a workspace that still has its Pod, set its spec.save to true.",
   });
 }

@@ -6,7 +6,7 @@ import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clusterOn } from "./directory-error.ts";
-import { openSessions, resumeSessions, saveSessions, warnOfLostFiles, withinTime } from "./keep-sessions.ts";
+import { openSessions, resumeSessions, saveFiles, warnOfLostFiles, withinTime } from "./keep-sessions.ts";
 import { kubeconfigOf, stateDirectory } from "./state-directory.ts";
 import { type StateFlags, withStateOption } from "./state-option.ts";
 import { stopLocal } from "./stop.ts";
@@ -28,7 +28,7 @@ export const addDown: AddCommand = (parent, env, end) => {
       "Stops the local cluster and everything running in it. The state is kept, so the next `local up` continues from it. " +
         "Open sessions are paused with their files, and the next `local up` resumes them.",
     )
-    .option("--force", "stop without saving the files of open sessions")
+    .option("--force", "stop without saving the files of open sessions, or waiting for other saves")
     .action(async (flags: Flags) => {
       const directory = stateDirectory(flags.stateDir, env.variables);
       if (!flags.force && clusterOn(directory)?.server !== undefined) await keepSessions(directory, env);
@@ -53,9 +53,9 @@ async function keepSessions(directory: string, env: Environment): Promise<void> 
   });
   if (failures.length === 0) return;
 
-  throw new CliError("the cluster is still running, because the files of these sessions could not be saved:", {
+  throw new CliError("the cluster is still running, because these files could not be saved:", {
     details: failures,
-    advice: "Fix the problem or close the sessions, and try again. To discard their files, add --force.",
+    advice: "Fix the problem or close the sessions, and try again. To discard the files, add --force.",
     exitCode: exitCodes.failed,
   });
 }
@@ -65,7 +65,7 @@ async function trySaving(client: Client, env: Environment): Promise<string[]> {
   const { interrupted } = env;
   const sessions = await withinTime(responseTimeoutMs, env, interrupted, (signal) => openSessions(client, signal));
   const failures = await withinTime(saveTimeoutMs, env, interrupted, (signal) =>
-    saveSessions(sessions, client, env, signal),
+    saveFiles(sessions, client, env, signal),
   );
   interrupted.throwIfAborted();
 

@@ -11,6 +11,7 @@ import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { pauseSession, resumeRun } from "#sdk/sessions/pausing.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { Environment } from "../environment.ts";
+import { awaitSaves } from "./await-saves.ts";
 
 /** How long a new cluster waits for its sessions. A session that takes longer continues to resume in the background. */
 const resumeTimeoutMs = 30_000;
@@ -54,8 +55,8 @@ export async function openSessions(client: Client, signal: AbortSignal): Promise
   return items.filter(hasOwnFiles);
 }
 
-/** Pauses the sessions, and returns one line for each session whose files could not be saved. */
-export async function saveSessions(
+/** Pauses the sessions, and waits for other saves. Returns one line for each session or workspace that is not saved. */
+export async function saveFiles(
   sessions: readonly Run[],
   client: Client,
   env: Environment,
@@ -78,17 +79,17 @@ export async function saveSessions(
   const failures = sessions.map((run) =>
     save(run).then(
       () => [],
-      (error: unknown) => (error instanceof SessionEndedError ? [] : [`${run.metadata.name}: ${errorMessage(error)}`]),
+      (error: unknown) => (error instanceof SessionEndedError ? [] : [`session ${run.metadata.name}: ${errorMessage(error)}`]),
     ),
   );
-  return (await Promise.all(failures)).flat();
+  return (await Promise.all([...failures, awaitSaves(client, env, signal)])).flat();
 }
 
 export function warnOfLostFiles(failures: readonly string[], env: Environment): void {
-  for (const failure of failures) env.err.write(`Warning: could not save the files of session ${failure}\n`);
+  for (const failure of failures) env.err.write(`Warning: could not save the files of ${failure}\n`);
 }
 
-/** Resumes the sessions that {@link saveSessions} has paused. A session that cannot be resumed keeps its saved files. */
+/** Resumes the sessions that {@link saveFiles} has paused. A session that cannot be resumed keeps its saved files. */
 export async function resumeSessions(client: Client, env: Environment): Promise<void> {
   async function resume(run: Run, signal: AbortSignal): Promise<void> {
     const { name } = run.metadata;

@@ -99,7 +99,6 @@ export function runtimeOf(name: Name, namespace: string): New<Runtime> {
       server: { type: "Injected", interpreter: name },
       template: { spec: { containers: [container] } },
       artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: claim } },
-      saveWorkspaces: true,
     },
   };
 }

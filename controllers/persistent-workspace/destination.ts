@@ -6,7 +6,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { keyOf, objectKey } from "#api/meta.ts";
 import { capacityOfSize, sizeFor, sizeOfPod } from "#api/runtimes/sizes.ts";
-import { sizingOf } from "#api/runtimes/spec.ts";
+import { sizingOf, savesWorkspaces } from "#api/runtimes/spec.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
 import { controllerOf, type Informers } from "#controllers/informers.ts";
 import { cordonTimeOf, hasDiskPressure } from "#controllers/pods.ts";
@@ -21,7 +21,7 @@ export function needsDestination(workspace: PersistentWorkspace, informers: Info
   const pod = informers.pods.get(objectKey(workspace.metadata.namespace, workspace.status?.boundPod));
   if (pod === undefined || cordonTimeOf(pod) === undefined) return false;
   if (!isOfRunningJob(workspace) || hasIsolatedPod(workspace)) return false;
-  return informers.runtimes.get(runtimeKeyOf(workspace))?.spec.saveWorkspaces === true;
+  return savesWorkspaces(informers.runtimes.get(runtimeKeyOf(workspace))?.spec);
 }
 
 /** Returns undefined if the workspace needs no destination. */

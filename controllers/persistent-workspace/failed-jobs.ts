@@ -3,7 +3,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { labels } from "#api/labels.ts";
 import { objectKey } from "#api/meta.ts";
-import { failedJobBudgetOf } from "#api/runtimes/spec.ts";
+import { failedJobBudgetOf, savesWorkspaces } from "#api/runtimes/spec.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { noFailedJobBudget } from "#api/workspaces/save.ts";
 import type { Informers } from "#controllers/informers.ts";
@@ -37,7 +37,7 @@ export function failedJobBudgetFor(workspace: PersistentWorkspace, informers: In
 /** Returns why a failed job's files are not saved, if the budget is the only obstacle. */
 export function whyNotSaved(workspace: PersistentWorkspace, informers: Informers): string | undefined {
   const spec = informers.runtimes.get(runtimeKeyOf(workspace))?.spec;
-  const hasNoBudget = spec?.saveWorkspaces === true && failedJobBudgetOf(spec) === 0;
+  const hasNoBudget = spec !== undefined && savesWorkspaces(spec) && failedJobBudgetOf(spec) === 0;
   if (!hasNoBudget || workspace.status?.save !== undefined || !isOfFailedJob(workspace, informers)) return undefined;
   return `the files were not saved, because ${noFailedJobBudget}`;
 }

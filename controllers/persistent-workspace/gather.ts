@@ -1,4 +1,5 @@
 /** Reads everything that the observers of one workspace need. */
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -142,5 +143,5 @@ function gatherSaving(
   const template = pod && replicaSetOf(pod, informers)?.spec.template;
   // The Pod's Runtime has been deleted, and another Runtime may have taken its name.
   if (pod && !isOfPool(pod, informers) && savesWithoutRuntime(pod)) return saveSupportOf(undefined, pod, template);
-  return runtime?.spec.saveWorkspaces ? saveSupportOf(runtime.spec, pod, template) : undefined;
+  return runtime && savesWorkspaces(runtime.spec) ? saveSupportOf(runtime.spec, pod, template) : undefined;
 }

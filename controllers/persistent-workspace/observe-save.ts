@@ -22,7 +22,7 @@ export interface SaveState {
   podNamed(name: string | undefined): Pod | undefined;
   /** The number of unfinished Runs that refer to the workspace. */
   readonly activeRuns: number;
-  /** Set if the Runtime has `saveWorkspaces`. */
+  /** Set if the Runtime saves workspaces. */
   readonly saving?: SaveSupport | undefined;
   /** Set if the workspace belongs to a failed job whose files are saved. */
   readonly failedJobBudget?: number | undefined;
@@ -142,6 +142,6 @@ function saveReason(context: Context, status: WorkspaceFields): WorkspaceSave["r
 
 function problemOf({ workspace, saving }: Context): string | undefined {
   if (saving === undefined)
-    return `Runtime ${workspace.spec.runtime} does not save workspaces; set its spec.saveWorkspaces`;
+    return `Runtime ${workspace.spec.runtime} does not save workspaces; give it a spec.artifactStore, and do not set spec.saveWorkspaces to false`;
   return hasIsolatedPod(workspace) ? "an isolated Pod and its services cannot be saved" : saving.problem;
 }

@@ -4,7 +4,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import { keyOf, objectKey } from "#api/meta.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import { failedJobBudgetOf } from "#api/runtimes/spec.ts";
+import { failedJobBudgetOf, savesWorkspaces } from "#api/runtimes/spec.ts";
 import { isIsolated, reservationOf, spaceOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { watchEvictionRequests } from "./eviction.ts";
@@ -103,7 +103,7 @@ function onRuntimeChange(state: State, old: Runtime | undefined, next: Runtime |
 }
 
 const savesAlike = (a: RuntimeSpec, b: RuntimeSpec): boolean =>
-  a.saveWorkspaces === b.saveWorkspaces && failedJobBudgetOf(a) === failedJobBudgetOf(b);
+  savesWorkspaces(a) === savesWorkspaces(b) && failedJobBudgetOf(a) === failedJobBudgetOf(b);
 
 function wakeUnbound({ informers, wake }: State, runtimeKey: string | undefined): void {
   if (runtimeKey === undefined) return;

@@ -1,4 +1,5 @@
 /** Records what must be known about saved workspaces when their Runtime is deleted, or gets another store. */
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import { maxSavedWorkNames, type Runtime, type RuntimeStatus } from "#api/kinds/runtime.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -8,9 +9,9 @@ import { type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { isInactive, type PoolChange, type PoolPod } from "./observe.ts";
 
-/** Copies `saveWorkspaces` to the Pods, which outlive their Runtime. A mark in the template would cause a rollout. */
+/** Marks the Pods that must save, because they outlive their Runtime. A mark in the template would cause a rollout. */
 export function markSaving({ spec }: Runtime, pods: readonly PoolPod[]): PoolChange[] {
-  const mark = spec.saveWorkspaces ? "true" : null;
+  const mark = savesWorkspaces(spec) ? "true" : null;
   return pods
     .filter((poolPod) => !isInactive(poolPod) && !isIsolated(poolPod.pod))
     .filter(({ pod }) => (pod.metadata.annotations?.[annotations.savesWorkspaces] ?? null) !== mark)
@@ -56,5 +57,5 @@ function mayUse(steps: readonly StepStatus[], { metadata, spec }: Runtime, { run
     if (run !== undefined) return run.spec.runtime === metadata.name;
   }
 
-  return spec.saveWorkspaces === true;
+  return savesWorkspaces(spec);
 }

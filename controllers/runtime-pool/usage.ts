@@ -6,7 +6,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf, objectKey } from "#api/meta.ts";
 import { functions } from "#api/resources.ts";
 import { largestOf, type Size, sizeFor, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
-import { sizingOf } from "#api/runtimes/spec.ts";
+import { sizingOf, savesWorkspaces } from "#api/runtimes/spec.ts";
 import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { hasJobEnded } from "#api/workspaces/job-end.ts";
@@ -95,8 +95,7 @@ export function poolUsage(informers: Informers) {
   const hasFiles = (workspace: PersistentWorkspace) => workspace.status?.phase !== "Lost" && !isSaved(workspace);
   const needsSave = (workspace: PersistentWorkspace) =>
     !hasIsolatedPod(workspace) &&
-    informers.runtimes.get(objectKey(workspace.metadata.namespace, workspace.spec.runtime))?.spec.saveWorkspaces ===
-      true;
+    savesWorkspaces(informers.runtimes.get(objectKey(workspace.metadata.namespace, workspace.spec.runtime))?.spec);
 
   function startOf({ metadata, spec, status }: Run): Start {
     const workspace = informers.workspaces.get(objectKey(metadata.namespace, spec.workspace?.name));

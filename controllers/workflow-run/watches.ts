@@ -1,5 +1,6 @@
 /** Decides which WorkflowRuns a changed object wakes, and how soon. The watches only add keys to the queue. */
 
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
@@ -83,7 +84,7 @@ export function watch(state: ControllerState, queue: Pick<Controller, "enqueue">
     if (next === undefined) return;
 
     const hasGrown = (old?.status?.readyReplicas ?? 0) < (next.status?.readyReplicas ?? 0);
-    if (old !== undefined && !hasGrown && old.spec.saveWorkspaces === next.spec.saveWorkspaces) return;
+    if (old !== undefined && !hasGrown && savesWorkspaces(old.spec) === savesWorkspaces(next.spec)) return;
 
     // Any run in the namespace may be waiting for a new Runtime, holding back jobs that a new Pod can run, or able to
     // release a Pod now.

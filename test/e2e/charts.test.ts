@@ -555,7 +555,7 @@ test.each([
 ])(
   "with the Runtimes %j and %j, the included store can delay its shutdown by %i seconds",
   async (runtimes, store, seconds) => {
-    const artifacts = { saveWorkspaces: true, included: { enabled: true, ...store } };
+    const artifacts = { included: { enabled: true, ...store } };
     const { stdout } = await render("kruntimes-runtimes", { runtimes, artifacts });
     expect(stdout).toContain(`terminationGracePeriodSeconds: ${seconds}\n`);
   },

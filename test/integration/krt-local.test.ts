@@ -2,6 +2,10 @@ import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { persistentWorkspaces } from "#api/resources.ts";
+import { systemConnect } from "#cli/system/connect.ts";
+import { pods } from "#kube/builtin.ts";
+import { until } from "./support/until.ts";
 import { Capture } from "#cli/testing/capture.ts";
 import { processesBelow } from "./support/krt.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
@@ -128,6 +132,25 @@ test("if a session cannot be saved, down refuses on a terminal, and warns in a s
   expect(await local("down")).toMatchObject({ code: 0, err: expect.stringContaining(session) });
   expect(await processesBelow(directory)).toEqual([]);
   expect((await local("up", "-d")).code).toBe(0);
+});
+
+test("a Runtime with only a store saves the workspace of a deleted Pod, and down waits for that save", async () => {
+  const metadata = { name: "work", namespace: "default" };
+  const { client, close } = await systemConnect({ file: kubeconfig });
+  await client.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash" } });
+  const write = ["run", "--runtime", "bash", "--workspace", "work", "--", "sh", "-c", "head -c 100M /dev/urandom >data"];
+  expect((await inProcess(...write)).code).toBe(0);
+
+  const { status } = await client.of(persistentWorkspaces).get(metadata);
+  await client.of(pods).delete({ ...metadata, name: status?.boundPod ?? "" });
+  await until(client, persistentWorkspaces, metadata, (workspace) => workspace.status?.save !== undefined, 60_000);
+  await close();
+  expect((await local("down")).code).toBe(0);
+
+  expect((await local("up", "-d")).code).toBe(0);
+  expect(await inProcess("workspace", "restore", "work", "restored")).toMatchObject({ code: 0 });
+  const read = await inProcess("run", "--runtime", "bash", "--workspace", "restored", "--", "stat", "-c", "%s", "data");
+  expect(read).toMatchObject({ code: 0, out: `${100 * 2 ** 20}\n` });
 });
 
 test("reset asks for confirmation, deletes all state, and leaves unrelated directories alone", async () => {

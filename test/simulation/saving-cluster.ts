@@ -25,7 +25,7 @@ export async function createSavingSimulation(
   archive?: SimArchive,
   workspaceTtlSeconds?: number,
 ) {
-  const saving = { artifactStore: storeIn("artifacts"), saveWorkspaces: true, ...spec };
+  const saving = { artifactStore: storeIn("artifacts"), ...spec };
   const simulation = await createFaultFreeSimulation(saving, podStartMs, archive, workspaceTtlSeconds);
   const { cluster } = simulation;
   const { user } = cluster;

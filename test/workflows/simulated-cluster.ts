@@ -38,7 +38,6 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     capacity: { resources: { runs: 64 } },
     isolatedPods: { max: 64 },
     artifactStore: storeIn("artifacts"),
-    saveWorkspaces: true,
     secrets: [simulatedObjects.name],
     configMaps: [simulatedObjects.name],
     // Longer than any step.

@@ -39,9 +39,7 @@ spec:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   {{- with $store := include "runtimes.storeKind" $ }}
-  {{- if $.Values.artifacts.saveWorkspaces }}
-  saveWorkspaces: true
-  {{- end }}
+  saveWorkspaces: {{ $.Values.artifacts.saveWorkspaces | default false }}
   artifactStore:
     {{- if not (kindIs "invalid" $.Values.artifacts.logBudgetBytes) }}
     logBudgetBytes: {{ int64 $.Values.artifacts.logBudgetBytes }}

@@ -1,3 +1,4 @@
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import { hasJobEnded } from "#api/workspaces/job-end.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
 import { archiveToMove, holdsRuns } from "#api/workspaces/save.ts";
@@ -48,7 +49,7 @@ export const moveObservers: Observers<typeof jobMachine, JobContext> = {
     if (workspace?.status?.phase !== "Bound" || workspace.spec.save || hasIsolatedPod(workspace)) return undefined;
 
     const since = parseTime(job.steps?.find(({ phase }) => phase === "Suspended")?.startTime);
-    if (since === undefined || !context.runtimeOf(workspace.spec.runtime)?.spec.saveWorkspaces) return undefined;
+    if (since === undefined || !savesWorkspaces(context.runtimeOf(workspace.spec.runtime)?.spec)) return undefined;
 
     context.hasPassed(since + releaseAfterMs); // sets the timer for the guard
     return { waitedMs: context.now - since };

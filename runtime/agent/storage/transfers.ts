@@ -1,3 +1,4 @@
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { annotations } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
@@ -140,7 +141,7 @@ export class WorkspaceTransfers {
       if (savesWithoutRuntime(pod)) return true;
 
       const { spec } = await client.of(runtimes).get({ namespace, name: self.runtime }, signal);
-      return spec.saveWorkspaces === true;
+      return savesWorkspaces(spec);
     } catch (error) {
       return !isNotFound(error);
     }

@@ -100,7 +100,9 @@ describe.concurrent.each(releases)("compatibility with $commit", (release) => {
     };
 
     await server.client.of(persistentVolumeClaims).create(claim);
-    await server.client.of(runtimes).create(bashRuntime());
+    // The first releases lack this field. After the upgrade, the Runtime saves its workspaces by default.
+    const { saveWorkspaces: _, ...spec } = bashRuntime().spec;
+    await server.client.of(runtimes).create({ ...bashRuntime(), spec });
     if (hasSchedule) await startSchedule(server.client, namespace);
 
     const producer = await runToEnd(

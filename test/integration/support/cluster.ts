@@ -27,7 +27,7 @@ export const claim = {
   spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
 };
 
-/** A fixed pool. Prefer {@link defaultRuntime}, unless the test depends on the number of Pods. */
+/** A fixed pool that loses its files with a Pod. Prefer {@link defaultRuntime}, unless the test depends on either. */
 export function bashRuntime(change: Partial<Runtime["spec"]> = {}, name = "bash"): New<Runtime> {
   return {
     metadata: { name, namespace },
@@ -36,6 +36,7 @@ export function bashRuntime(change: Partial<Runtime["spec"]> = {}, name = "bash"
       capacity: { resources: { runs: 8 } },
       template: { spec: { containers: [{ name: "runtime", image: "debian" }] } },
       artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } },
+      saveWorkspaces: false,
       ...change,
     },
   };

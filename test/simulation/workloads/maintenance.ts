@@ -12,7 +12,7 @@ export async function useSaving(cluster: SimulatedCluster, nodes: Nodes): Promis
   const user = new SimulatedUser(cluster, "maintenance");
   const { random } = user;
   for (const name of poolNames.filter((name) => pools[name].store))
-    await user.patch(runtimes, name, { spec: { saveWorkspaces: true } });
+    await user.patch(runtimes, name, { spec: { saveWorkspaces: null } });
 
   /** Some drains are abandoned before they evict a Pod. */
   async function drain(node: string): Promise<void> {

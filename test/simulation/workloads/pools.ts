@@ -27,6 +27,8 @@ function specOf(name: PoolName, drainSeconds: number): RuntimeSpec {
     rollout: { waitTimeout: `${drainSeconds}s` },
     template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } },
     ...(store ? { artifactStore: storeIn(claimName) } : {}),
+    // `useSaving` turns saving on, so that the other simulations also cover the loss of files.
+    saveWorkspaces: false,
   };
 }
 

@@ -1,8 +1,7 @@
 import type { BlockTest } from "../blocks.ts";
-import { apply, bashRuntime } from "./manifests.ts";
+import { apply } from "./manifests.ts";
 
 const page = "docs/concepts/workspaces.md";
-const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } };
 
 const workspace = (name: string) =>
   apply({
@@ -18,18 +17,6 @@ const saved = (name: string) => `${workspace(name)}
 `;
 
 export const workspaces: readonly BlockTest[] = [
-  {
-    page,
-    contains: "saveWorkspaces",
-    replace: { bash: "saving" },
-    script: (block) =>
-      apply({
-        ...bashRuntime,
-        metadata: { name: "saving" },
-        spec: { ...bashRuntime.spec, replicas: 0, artifactStore },
-      }) + block,
-    output: "...saving patched",
-  },
   {
     page,
     contains: "krt workspace restore",
