@@ -323,7 +323,7 @@ spec:
                                       description: If true, a Secret's value in an output is replaced with `***`, instead of failing the Run.
                                       type: boolean
                                     maskedKeys:
-                                      description: Keys of other Secrets, whose values are treated like the values of `maskedSecret`.
+                                      description: Keys of Secrets that an earlier Run may have passed on. The Run needs a Pod that has these Secrets, so that it can mask their values.
                                       type: array
                                       maxItems: 256
                                       x-kubernetes-list-type: atomic
@@ -346,7 +346,7 @@ spec:
                                             minLength: 1
                                             maxLength: 253
                                     maskedSecret:
-                                      description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
+                                      description: Name of a Secret whose values the agents of release 0.6.0 must mask. Later agents mask every Secret in the Runtime's `spec.secrets`.
                                       type: string
                                       pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1
@@ -774,7 +774,7 @@ spec:
                                         type: string
                                         maxLength: 256
                                     maskedKeys:
-                                      description: Keys of other Secrets, whose values are treated like the values of `maskedSecret`.
+                                      description: Keys of Secrets that an earlier Run may have passed on. The Run needs a Pod that has these Secrets, so that it can mask their values.
                                       type: array
                                       maxItems: 256
                                       x-kubernetes-list-type: atomic
@@ -797,7 +797,7 @@ spec:
                                             minLength: 1
                                             maxLength: 253
                                     maskedSecret:
-                                      description: Name of a Secret whose values are masked in logs, and rejected in outputs and artifact names. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
+                                      description: Name of a Secret whose values the agents of release 0.6.0 must mask. Later agents mask every Secret in the Runtime's `spec.secrets`.
                                       type: string
                                       pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1

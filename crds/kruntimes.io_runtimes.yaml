@@ -618,7 +618,7 @@ spec:
                   description: If true, the `runtime` container gets a readiness probe and a liveness probe, unless the template defines them. Use this if a policy requires probes. A new Pod can take about a second longer to accept Runs.
                   type: boolean
                 saveWorkspaces:
-                  description: If true, workspaces are saved to the artifact store before their Pod is removed. Jobs and sessions then continue on another Pod, and you can restore other workspaces. Requires `artifactStore`.
+                  description: If true, workspaces are saved to the artifact store before their Pod is removed. Jobs and sessions then continue on another Pod, and you can restore other workspaces. Defaults to true if the Runtime has an `artifactStore`, which saving requires.
                   type: boolean
                 rollout:
                   description: How Pods are removed when the template changes or the pool shrinks.

@@ -15,6 +15,7 @@ spec:
     plural: workflowactions
     singular: workflowaction
     shortNames:
+      - kwfa
       - wfa
     categories:
       - kruntimes

@@ -1,15 +1,10 @@
 import { installationFlag } from "#agent-link/flags.ts";
-import { choiceFlag, parseStrings, servingFlagNames, servingFlags, UsageError } from "#process/flags.ts";
+import { parseStrings, servingFlagNames, servingFlags, UsageError } from "#process/flags.ts";
 import { e2bFlagNames, e2bFlags } from "./e2b/flags.ts";
 import { portServerFlagNames, portServerFlags } from "./ports/flags.ts";
 import { deliveryLimitFlagNames, deliveryLimitFlags } from "./webhooks/rate-limiter.ts";
 
-const ownFlagNames = [
-  "installation",
-  "client-ca-file",
-  "publish-ca-file",
-  "allowed-origins",
-] as const;
+const ownFlagNames = ["installation", "client-ca-file", "publish-ca-file", "allowed-origins"] as const;
 
 /** Parses the gateway's command line, which the Helm chart generates. */
 export function parseFlags(args: readonly string[]) {

@@ -1,9 +1,9 @@
 import { tlsLink } from "#agent-link/links.ts";
-import { allAddresses } from "#process/server-lifecycle.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { readOptionalCa } from "#process/certificate-files.ts";
 import { single } from "#process/metrics.ts";
+import { allAddresses } from "#process/server-lifecycle.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { servingComponent } from "#process/serving-component.ts";
 import { tokenReviews } from "#serving/access/token-review.ts";

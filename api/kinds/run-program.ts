@@ -75,7 +75,8 @@ const sharedFields = {
   ),
   maskedKeys: Type.Optional(
     AtomicList(Type.Object({ name: ObjectName("Name of the Secret."), key: DataKey("Key in the Secret.") }), {
-      description: "Keys of Secrets that an earlier Run may have passed on. The Run needs a Pod that has these Secrets, so that it can mask their values.",
+      description:
+        "Keys of Secrets that an earlier Run may have passed on. The Run needs a Pod that has these Secrets, so that it can mask their values.",
       maxItems: maxMaskedKeys,
     }),
   ),

@@ -2,9 +2,10 @@
  * When the Pod of a session is deleted, the session moves: the agent saves its files as for a pause, and the Run is
  * scheduled again at once.
  */
-import { savesWorkspaces } from "../runtimes/spec.ts";
+
 import type { Run, RunSpec, RunStatus } from "../kinds/run.ts";
 import type { RuntimeSpec } from "../kinds/runtime.ts";
+import { savesWorkspaces } from "../runtimes/spec.ts";
 
 /** Whether the session could move at all. A workspace is saved separately, and `pauseOnDrain` asks for a pause instead. */
 export const canChangePods = ({ mode, workspace }: RunSpec): boolean =>

@@ -79,7 +79,8 @@ export async function saveFiles(
   const failures = sessions.map((run) =>
     save(run).then(
       () => [],
-      (error: unknown) => (error instanceof SessionEndedError ? [] : [`session ${run.metadata.name}: ${errorMessage(error)}`]),
+      (error: unknown) =>
+        error instanceof SessionEndedError ? [] : [`session ${run.metadata.name}: ${errorMessage(error)}`],
     ),
   );
   return (await Promise.all([...failures, awaitSaves(client, env, signal)])).flat();

@@ -1,8 +1,8 @@
 import { createClient } from "#kube/client.ts";
-import { allAddresses } from "#process/server-lifecycle.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { UsageError } from "#process/flags.ts";
 import { single } from "#process/metrics.ts";
+import { allAddresses } from "#process/server-lifecycle.ts";
 import { servingComponent } from "#process/serving-component.ts";
 import { page } from "../assets/page.ts";
 import { readBytes, readText } from "../read-file.ts";

@@ -6,7 +6,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { keyOf, objectKey } from "#api/meta.ts";
 import { capacityOfSize, sizeFor, sizeOfPod } from "#api/runtimes/sizes.ts";
-import { sizingOf, savesWorkspaces } from "#api/runtimes/spec.ts";
+import { savesWorkspaces, sizingOf } from "#api/runtimes/spec.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
 import { controllerOf, type Informers } from "#controllers/informers.ts";
 import { cordonTimeOf, hasDiskPressure } from "#controllers/pods.ts";

@@ -1,10 +1,11 @@
 /** Reads everything that the observers of one workspace need. */
-import { savesWorkspaces } from "#api/runtimes/spec.ts";
+
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { isDeleting, keyOf, objectKey } from "#api/meta.ts";
 import { sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
 import { pendingSave, savesWithoutRuntime } from "#api/workspaces/save.ts";

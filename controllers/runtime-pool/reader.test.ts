@@ -15,6 +15,9 @@ test("the reader of a GPU Runtime tolerates the taint of its nodes, and takes no
   const tolerations = [{ key: "spot", operator: "Exists" }];
   const resourceClaims = [{ name: "gpu", resourceClaimTemplateName: "gpu" }];
   const { spec } = readerTemplate({ spec: { containers, tolerations, resourceClaims } });
-  expect(spec.tolerations).toEqual([...tolerations, { key: "nvidia.com/gpu", operator: "Exists", effect: "NoSchedule" }]);
+  expect(spec.tolerations).toEqual([
+    ...tolerations,
+    { key: "nvidia.com/gpu", operator: "Exists", effect: "NoSchedule" },
+  ]);
   expect(spec).not.toHaveProperty("resourceClaims");
 });

@@ -1,9 +1,10 @@
 /** Records what must be known about saved workspaces when their Runtime is deleted, or gets another store. */
-import { savesWorkspaces } from "#api/runtimes/spec.ts";
+
 import { maxSavedWorkNames, type Runtime, type RuntimeStatus } from "#api/kinds/runtime.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { keyOf, objectKey } from "#api/meta.ts";
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";

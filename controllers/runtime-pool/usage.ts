@@ -6,7 +6,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf, objectKey } from "#api/meta.ts";
 import { functions } from "#api/resources.ts";
 import { largestOf, type Size, sizeFor, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
-import { sizingOf, savesWorkspaces } from "#api/runtimes/spec.ts";
+import { savesWorkspaces, sizingOf } from "#api/runtimes/spec.ts";
 import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { hasJobEnded } from "#api/workspaces/job-end.ts";

@@ -1,11 +1,11 @@
 /** Decides which WorkflowRuns a changed object wakes, and how soon. The watches only add keys to the queue. */
 
-import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf, objectKey } from "#api/meta.ts";
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { awaitsJobEnd } from "#api/workspaces/job-end.ts";
 import { isDraining } from "#controllers/pods.ts";

@@ -1,12 +1,11 @@
 import { X509Certificate } from "node:crypto";
-import { allAddresses } from "#process/server-lifecycle.ts";
 import type { Server } from "node:https";
 import type { TLSSocket } from "node:tls";
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from "fastify";
 import type { ApiStatus } from "#api/meta.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
-import { contextOf, serving } from "#process/server-lifecycle.ts";
+import { allAddresses, contextOf, serving } from "#process/server-lifecycle.ts";
 import { evictUnprotected, keepAliveMs, serverTimeouts } from "#process/server-limits.ts";
 import { isFastifyError } from "#serving/failures.ts";
 import type { Logger } from "#system/ports.ts";

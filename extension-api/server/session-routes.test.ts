@@ -10,11 +10,11 @@ import { sessionPath, sessionProtocol, sessionsRoot } from "#api/sessions/api.ts
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { serveServices } from "#runtime/agent/services/service-port.ts";
 import { SessionFixture } from "#runtime/testing/session-fixture.ts";
+import { AccessControl } from "#serving/access/access.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { ExtensionServer, frontProxy } from "#test/support/extension-server.ts";
 import { LogFixture } from "#test/support/log-fixture.ts";
-import { AccessControl } from "#serving/access/access.ts";
 import { addSessionRoutes } from "./session-routes.ts";
 
 const access = { demand: async () => {}, demandWorkspace: () => expect.unreachable() };
@@ -59,36 +59,31 @@ test.each([
   ["allows", { allowed: true }, 404],
   ["denies", { allowed: false }, 403],
   ["does not respond", undefined, 503],
-])(
-  "a connection is relayed only if the review allows create: the API server %s",
-  async (_, status, code) => {
-    const plane = new ControlPlane();
-    const api = new ExtensionServer();
-    onTestFinished(async () => {
-      await api.stop();
-      plane.stop();
-    });
-    const reviews: unknown[] = [];
-    const request = async ({ body }: ApiRequest) => {
-      reviews.push(body);
-      return { status };
-    };
+])("a connection is relayed only if the review allows create: the API server %s", async (_, status, code) => {
+  const plane = new ControlPlane();
+  const api = new ExtensionServer();
+  onTestFinished(async () => {
+    await api.stop();
+    plane.stop();
+  });
+  const reviews: unknown[] = [];
+  const request = async ({ body }: ApiRequest) => {
+    reviews.push(body);
+    return { status };
+  };
 
-    const relay = new SessionRelay(plane.client, () => expect.unreachable());
-    const access = new AccessControl({ transport: { request } as Transport, clock: plane.clock });
-    await api.start(new LogFixture("pods/log"), undefined, (app) =>
-      addSessionRoutes(app, relay, { access }),
-    );
-    const headers = {
-      "x-remote-user": "ada",
-      "x-remote-group": "cn=dev,ou=teams",
-      connection: "Upgrade",
-      upgrade: "websocket",
-      "sec-websocket-key": `${"a".repeat(22)}==`,
-      "sec-websocket-protocol": sessionProtocol,
-    };
-    expect((await api.send(sessionPath("default", "missing"), { headers })).code).toBe(code);
-    const resourceAttributes = { verb: "create", subresource: "session", namespace: "default", name: "missing" };
-    expect(reviews).toMatchObject([{ spec: { user: "ada", groups: ["cn=dev,ou=teams"], resourceAttributes } }]);
-  },
-);
+  const relay = new SessionRelay(plane.client, () => expect.unreachable());
+  const access = new AccessControl({ transport: { request } as Transport, clock: plane.clock });
+  await api.start(new LogFixture("pods/log"), undefined, (app) => addSessionRoutes(app, relay, { access }));
+  const headers = {
+    "x-remote-user": "ada",
+    "x-remote-group": "cn=dev,ou=teams",
+    connection: "Upgrade",
+    upgrade: "websocket",
+    "sec-websocket-key": `${"a".repeat(22)}==`,
+    "sec-websocket-protocol": sessionProtocol,
+  };
+  expect((await api.send(sessionPath("default", "missing"), { headers })).code).toBe(code);
+  const resourceAttributes = { verb: "create", subresource: "session", namespace: "default", name: "missing" };
+  expect(reviews).toMatchObject([{ spec: { user: "ada", groups: ["cn=dev,ou=teams"], resourceAttributes } }]);
+});

@@ -1,6 +1,6 @@
 import { followKeyPair, readKeyPair } from "#process/certificate-files.ts";
-import { allAddresses } from "#process/server-lifecycle.ts";
 import type { HttpServer } from "#process/http-server.ts";
+import { allAddresses } from "#process/server-lifecycle.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import type { E2bFlags } from "./flags.ts";
 import { type E2bServerOptions, serveE2b } from "./server.ts";

@@ -5,10 +5,7 @@ import { addRoute } from "#process/routes.ts";
 import type { AccessControl } from "#serving/access/access.ts";
 
 /** Adds the route that issues port URLs. It requires the same permissions as connecting to the session. */
-export function addPortRoutes(
-  gateway: FastifyInstance,
-  deps: PortUrlDeps & { readonly access: AccessControl },
-): void {
+export function addPortRoutes(gateway: FastifyInstance, deps: PortUrlDeps & { readonly access: AccessControl }): void {
   addRoute(
     gateway,
     {

@@ -114,12 +114,7 @@ const base = setup({
     isDue: ({ context }, { now }: { now: number }) => updates.isDue(context.status, now),
     /** The policy has an attempt left and selects the reason or the exit code. */
     retryAllowed: ({ context }, failure: { reason: RunFailureReason; exitCode?: number; retry: Retry }) =>
-      isRetried(
-        failure.retry,
-        context.status.attempt ?? 0,
-        failure.reason,
-        failure.exitCode,
-      ),
+      isRetried(failure.retry, context.status.attempt ?? 0, failure.reason, failure.exitCode),
     /** The attempt exceeded spec.timeout. */
     timedOut: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
     /** The endpoint differs from the stored status. */

@@ -87,6 +87,6 @@ test("a variable may have any name", async () => {
 test("all values of an object come from the same version", async () => {
   const read = vi.fn(references.read.bind(references));
   const env = [secret("password"), { ...secret("empty"), name: "W" }];
-  await programEnvironment({ env }, new Lookup({ read }, "bash"));
+  await programEnvironment({ env }, new Lookup({ read, secretValues: async () => [] }, "bash"));
   expect(read).toHaveBeenCalledTimes(1);
 });

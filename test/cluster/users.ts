@@ -7,7 +7,11 @@ import { inject } from "vitest";
 import { apply, kubectl } from "./support.ts";
 
 export const onRuns = (...verbs: string[]) => ({ apiGroups: ["kruntimes.io"], resources: ["runs"], verbs });
-export const inSessions = { apiGroups: ["sessions.kruntimes.io"], resources: ["runs/session"], verbs: ["get", "create"] };
+export const inSessions = {
+  apiGroups: ["sessions.kruntimes.io"],
+  resources: ["runs/session"],
+  verbs: ["get", "create"],
+};
 export const readAll = { apiGroups: ["*"], resources: ["*"], verbs: ["get", "list", "watch"] };
 
 /**

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { systemConnect } from "#cli/system/connect.ts";
-import { pods } from "#kube/builtin.ts";
-import { until } from "./support/until.ts";
 import { Capture } from "#cli/testing/capture.ts";
+import { pods } from "#kube/builtin.ts";
 import { processesBelow } from "./support/krt.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
+import { until } from "./support/until.ts";
 
 /** Kept short, because socket paths under it have a length limit. */
 let parent: string;
@@ -138,7 +138,17 @@ test("a Runtime with only a store saves the workspace of a deleted Pod, and down
   const metadata = { name: "work", namespace: "default" };
   const { client, close } = await systemConnect({ file: kubeconfig });
   await client.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash" } });
-  const write = ["run", "--runtime", "bash", "--workspace", "work", "--", "sh", "-c", "head -c 100M /dev/urandom >data"];
+  const write = [
+    "run",
+    "--runtime",
+    "bash",
+    "--workspace",
+    "work",
+    "--",
+    "sh",
+    "-c",
+    "head -c 100M /dev/urandom >data",
+  ];
   expect((await inProcess(...write)).code).toBe(0);
 
   const { status } = await client.of(persistentWorkspaces).get(metadata);

@@ -35,7 +35,11 @@ test("when the kernel kills the container, the largest Run gets OutOfMemory and 
   await fixture.createRun("modest");
   await endContainer(fixture, ["greedy", "modest"], "OOMKilled", greedy.metadata.uid);
   expect(await fixture.untilFinished("greedy")).toMatchObject({ phase: "Failed", reason: "OutOfMemory" });
-  expect(await fixture.untilFinished("modest")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory", attempt: 1 });
+  expect(await fixture.untilFinished("modest")).toMatchObject({
+    phase: "Failed",
+    reason: "PodOutOfMemory",
+    attempt: 1,
+  });
 });
 
 test("each container exit costs an attempt, and only an exit for lack of memory blames a Run", async () => {

@@ -13,4 +13,5 @@ export const simulatedReferences: References = {
     if (name !== simulatedObjects.name) return undefined;
     return new Map(Object.entries(simulatedObjects[kind]).map(([key, value]) => [key, Buffer.from(value)]));
   },
+  secretValues: async () => Object.values(simulatedObjects.Secret).map((value) => Buffer.from(value)),
 };

@@ -45,7 +45,6 @@ export interface FilesystemStoreOptions {
   readonly freeBytes?: () => Promise<number | undefined>;
 }
 
-
 /** More files than any Run stores. */
 const maxEntries = 1_000_000;
 

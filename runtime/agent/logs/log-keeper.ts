@@ -34,7 +34,6 @@ const minUnstoredBytes = 64 * 1024;
 /** Up to this size, reading and compressing a log costs less than setting up the streams for it. */
 const maxShortBytes = 16 * 1024;
 
-
 /**
  * Stores the logs of attempts and reads them back. All uploads run in the background, so no Run waits for them.
  */

@@ -1,8 +1,8 @@
-import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { annotations } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runtimes } from "#api/resources.ts";
+import { savesWorkspaces } from "#api/runtimes/spec.ts";
 import {
   expectsSave,
   pendingRestore,

@@ -32,7 +32,10 @@ test("the upgrade steps work, and the installer and krt doctor report a Pod that
     shell.run(
       `helm upgrade ${release} ${chart} -n ${platformNamespace} --reset-then-reuse-values --wait ${flags} 2>&1`,
     );
-  await upgrade(`'${checkout}/charts/kruntimes'`, "--set controller.deprecatedSpecFields=ignore,sessions.requireCreate=true");
+  await upgrade(
+    `'${checkout}/charts/kruntimes'`,
+    "--set controller.deprecatedSpecFields=ignore,sessions.requireCreate=true",
+  );
 
   await expect.poll(() => podsOf(client, namespace, "bash"), polling).toHaveLength(1);
   const [{ metadata } = expect.unreachable()] = await podsOf(client, namespace, "bash");
@@ -41,7 +44,10 @@ test("the upgrade steps work, and the installer and krt doctor report a Pod that
   expect(rejection).toMatch(new RegExp(`cannot skip a release:\n  ${namespace}/${metadata.name}\n.*\nexit code 1`));
   expect(await shell.run("krt doctor || true")).toContain(`Pod ${namespace}/${metadata.name} is from a release before`);
 
-  await upgrade("charts/kruntimes", "--set-string image.tag=test --set controller.deprecatedSpecFields=null,sessions=null");
+  await upgrade(
+    "charts/kruntimes",
+    "--set-string image.tag=test --set controller.deprecatedSpecFields=null,sessions=null",
+  );
   await runBlockTest(shell, {
     page: "docs/operations/autoscaling.md",
     contains: "autoscaling.enabled=true",

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
-import { annotations, labels } from "#api/labels.ts";
+import { annotations } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { type ObservedState, recoveryObservers } from "#controllers/run-recovery/observe.ts";
 import type { Pod } from "#kube/builtin.ts";

@@ -17,6 +17,7 @@ spec:
     plural: workflowactions
     singular: workflowaction
     shortNames:
+      - kwfa
       - wfa
     categories:
       - kruntimes
