@@ -3,16 +3,23 @@ import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { review } from "./review.ts";
 import { controller, lookups } from "./testing/objects.ts";
 
-const jobs = { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } };
-const runWith = (spec: WorkflowRunSpec) => ({ metadata: { uid: "uid", name: "ci" }, spec: { jobs, ...spec } });
+type Fields = WorkflowRunSpec & { readonly wasResumed?: true };
 
-test.each<[WorkflowRunSpec | undefined, WorkflowRunSpec, string[]]>([
+const jobs = { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } };
+const runWith = ({ wasResumed, ...spec }: Fields) => ({
+  metadata: { uid: "uid", name: "ci" },
+  spec: { jobs, ...spec },
+  ...(spec.suspend && !wasResumed && { status: { phase: "Suspended", suspended: true } }),
+});
+
+test.each<[Fields | undefined, Fields, string[]]>([
   [undefined, { suspend: true }, []],
   [undefined, { shutdown: "Stop" }, ["Stop"]],
   [{}, { shutdown: "Stop" }, ["Stop"]],
   [{ shutdown: "Stop" }, { shutdown: "Terminate", suspend: true }, ["Terminate", "Suspend"]],
   [{ suspend: true }, { suspend: false }, ["Resume"]],
   [{ suspend: true }, {}, ["Resume"]],
+  [{ suspend: true, wasResumed: true }, {}, []],
   [{}, { suspend: false }, []],
   [{ shutdown: "Stop", suspend: true }, { shutdown: "Stop", suspend: true, ttlSecondsAfterFinished: 1 }, []],
 ])("a change from %j to %j gets warnings that name the WorkflowActions %j", async (before, after, actions) => {

@@ -9,12 +9,15 @@ import { verdictOf } from "./verdict.ts";
 export const warnOfInertFields: Check<WorkflowRun> = async ({ object: { spec }, oldObject }) => {
   const warnings: string[] = [];
   if (spec.shutdown !== undefined && spec.shutdown !== oldObject?.spec.shutdown)
-    warnings.push(`spec.shutdown: has no effect; create a WorkflowAction with "action: ${spec.shutdown}" instead`);
+    warnings.push(`spec.shutdown: has no effect; ${adviceFor(spec.shutdown)}`);
 
-  if (oldObject !== undefined && (spec.suspend ?? false) !== (oldObject.spec.suspend ?? false)) {
-    const action = spec.suspend ? "Suspend" : "Resume";
-    warnings.push(`spec.suspend: only sets how a run starts; create a WorkflowAction with "action: ${action}" instead`);
-  }
+  // A Resume also opens gates, so it is suggested only for a run that is suspended.
+  const isRequest = spec.suspend || oldObject?.status?.suspended;
+  if (oldObject !== undefined && isRequest && (spec.suspend ?? false) !== (oldObject.spec.suspend ?? false))
+    warnings.push(`spec.suspend: only sets how a run starts; ${adviceFor(spec.suspend ? "Suspend" : "Resume")}`);
 
   return verdictOf([], warnings);
 };
+
+const adviceFor = (action: string): string =>
+  `create a WorkflowAction with "action: ${action}", or use krt workflow ${action.toLowerCase()}`;

@@ -1,5 +1,6 @@
 import { basename, resolve } from "node:path";
 import type { RunSpec } from "#api/kinds/run.ts";
+import { patternAdvice, patterns } from "#api/schema/patterns.ts";
 import { type CodeReader, FunctionCodeError, isRepository, specOfCode } from "#sdk/functions/code.ts";
 import { deployFunction } from "#sdk/functions/deploy.ts";
 import { withKeptSettings } from "#sdk/functions/kept-settings.ts";
@@ -90,6 +91,8 @@ export const addDeploy: AddCommand = (parent, env, end) => {
 
 async function deploy(from: string, flags: Flags, cluster: ClusterContext): Promise<void> {
   const { env } = cluster;
+  if (flags.name !== undefined) checkName(flags.name);
+
   const requested = await buildSpec(from, flags, cluster);
   const name = flags.name ?? defaultName(from, requested);
   const spec = withKeptSettings(requested, await latestSpec(name, cluster), flags.removeEnv ?? []);
@@ -161,6 +164,14 @@ export function codeReader(cluster: ClusterContext): CodeReader {
     },
     store: (folder, runtime) => prepareSource(folder, uploadThroughApi(cluster, runtime), { signal: interrupted }),
   };
+}
+
+function checkName(name: string): void {
+  if (name.length <= 63 && new RegExp(patterns.label).test(name)) return;
+
+  throw new CliError(`--name "${name}" is not a valid name for a Function`, {
+    advice: `${patternAdvice.get(patterns.label)} Use at most 63 characters.`,
+  });
 }
 
 /** @throws CliError if the name of the file, folder or repository has no character that a name can have */

@@ -21,9 +21,11 @@ function marked(pod: Pod, marks: Record<string, string>): Pod {
   return { ...pod, metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, ...marks } } };
 }
 
+const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } } as const;
+
 function runtimeWith(spec: Partial<RuntimeSpec>, generation = 1): Runtime {
   const runtime = makeRuntime("bash", { runs: 3 });
-  return { metadata: { ...runtime.metadata, generation }, spec: { ...runtime.spec, ...spec } };
+  return { metadata: { ...runtime.metadata, generation }, spec: { ...runtime.spec, artifactStore, ...spec } };
 }
 
 const cordons = fc.record({

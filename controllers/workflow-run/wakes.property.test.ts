@@ -182,7 +182,7 @@ test("a Runtime that is new, has grown or has changed its saving wakes the unfin
       (state) =>
         state && {
           metadata,
-          spec: { ...spec, saveWorkspaces: state.saves },
+          spec: { ...spec, artifactStore: { driver: "S3" as const, s3: { bucket: "b" } }, saveWorkspaces: state.saves },
           status: state.pods ? { readyReplicas: state.pods } : {},
         },
     );

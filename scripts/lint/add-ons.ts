@@ -11,7 +11,6 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
   sessions: [
     "cli/commands/mcp",
     "cli/commands/session",
-    "cli/doctor/session-",
     "cli/local/keep-sessions.ts",
     "cli/mcp/",
     "cli/sessions/",
@@ -107,7 +106,6 @@ export const assembly: readonly string[] = [
   "runtime/agent/main.ts",
   "runtime/agent/services/service-port.ts",
   // Tables of implementations.
-  "cli/doctor/run-checks.ts",
   "cli/kinds/kinds.ts",
   "controllers/index.ts",
   "controllers/workflow-run/job/child-kinds.ts",
@@ -130,7 +128,6 @@ export const assembly: readonly string[] = [
   "cli/commands/workflow-lint.ts",
   "cli/commands/workflow-run.ts",
   "cli/commands/workflow.ts",
-  "cli/kinds/run.ts",
   "cli/local/down.ts",
   "cli/local/prepare.ts",
   "cli/local/preview.ts",

@@ -82,7 +82,7 @@ export class AccessControl {
     return user;
   }
 
-  /** @throws StatusError 403 */
+  /** @throws StatusError 403 or 503 */
   async demand(
     user: Requester,
     verb: RunVerb,
@@ -99,7 +99,7 @@ export class AccessControl {
     throw new StatusError(failure(403, "Forbidden", denial === "" ? message : `${message} (${denial})`));
   }
 
-  /** Requires the permissions to run commands in a session. @throws StatusError 403 */
+  /** Requires the permissions to run commands in a session. @throws StatusError 403 or 503 */
   async demandSession(user: Requester, session: { readonly namespace: string; readonly name: string }): Promise<void> {
     await this.demand(user, "work in", session);
     await this.demand(user, "connect to", session);
@@ -111,10 +111,7 @@ export class AccessControl {
     workspace: { readonly namespace: string; readonly name: string },
   ): Promise<void> {
     const { namespace, name } = workspace;
-    const denial = await this.#denial(user, { ...useOfWorkspace, namespace, name }).catch((cause: unknown) => {
-      const message = `could not check permission to use PersistentWorkspace ${namespace}/${name}; try again`;
-      throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause });
-    });
+    const denial = await this.#denial(user, { ...useOfWorkspace, namespace, name });
     if (denial === undefined) return;
 
     const { verb, resource, subresource } = useOfWorkspace;
@@ -128,7 +125,10 @@ export class AccessControl {
     const key = JSON.stringify([verb, resource, namespace, name, user]);
     const ttl = (why: string | undefined) => (why === undefined ? allowedTtlMs : deniedTtlMs);
     return this.#permissions.get(key, ttl, async () => {
-      const review = await reviewAccess(this.#transport, user, attributes, reviewTimeoutMs);
+      const review = await reviewAccess(this.#transport, user, attributes, reviewTimeoutMs).catch((cause: unknown) => {
+        const message = `could not check permission to ${verb} ${resource} in namespace ${namespace}; try again`;
+        throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause });
+      });
       return review.allowed ? undefined : review.why;
     });
   }

@@ -10,6 +10,7 @@ import { archiveOf } from "../samples/samples.ts";
 import { booleans, namesOf, testCombinations } from "./job-combinations.ts";
 import {
   ago,
+  claimStore,
   compiled,
   containing,
   now,
@@ -279,7 +280,8 @@ testCombinations(
   ({ workspace, saveWorkspaces, waitedMs }) => {
     const gate: StepStatus = { name: "b", phase: "Suspended", startTime: ago(waitedMs) };
     const status: JobStatus = { ...running, phase: "Suspended", steps: [{ ...ended, startTime: ago(700_000) }, gate] };
-    const runtime = saveWorkspaces === undefined ? undefined : runtimeWith({ saveWorkspaces });
+    const runtime =
+      saveWorkspaces === undefined ? undefined : runtimeWith({ artifactStore: claimStore, saveWorkspaces });
     const canRelease = workspace === "bound" && saveWorkspaces === true;
     return {
       status,
