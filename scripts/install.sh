@@ -15,7 +15,7 @@ that, or to opt in for an existing release, set the values under autoscaling wit
 
 A first installation deletes finished runs after 30 days, or when their namespace has 20000 newer objects. To change these limits,
 set retention.maxAge and retention.maxObjects with --platform-values. Artifacts expire after 7 days, so that the store's 10 GiB
-are enough for 700 MiB a day, less any Git commits. To change that, set artifacts.artifactRetention and artifacts.size with
+are enough for 400 MiB a day, less any Git commits. To change that, set artifacts.artifactRetention and artifacts.size with
 --runtimes-values.
 
 REGISTRY is the registry that you passed to push-images.sh, or "localhost" for the images of load-images.sh.

@@ -92,9 +92,9 @@ test("the values of a new release leave the daily space for artifacts that the h
     artifactStore:
       logBudgetBytes: ${logBudgetBytes}
       artifactRetention: "${artifactRetention}"`);
-  expect(summary).toMatch(/expire 168h .*\n.* 10Gi .* 731 MiB of new artifacts a day.*\n.* exceed 1024 MiB/);
+  expect(summary).toMatch(/expire 168h .*\n.* 10Gi .* 438 MiB of new artifacts a day.*\n.* exceed 1024 MiB/);
   expect(read("scripts/install.sh")).toMatch(
-    /expire after 7 days, so that the store's 10 GiB\sare enough for 700 MiB a day/,
+    /expire after 7 days, so that the store's 10 GiB\sare enough for 400 MiB a day/,
   );
 });
 
