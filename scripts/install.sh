@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 set -euo pipefail
 . "$(dirname "$0")/install/common.sh"
+. "$root/scripts/install/failed-revision.sh"
 . "$root/scripts/install/summary.sh"
 
 usage() {
@@ -63,8 +64,9 @@ upgrade_help=$(helm upgrade --help)
 [[ $upgrade_help = *--reset-then-reuse-values* ]] || fail "Helm $(helm version --short) is too old. Install Helm 3.14 or later."
 
 upgrade=(upgrade --install --create-namespace --reset-then-reuse-values --wait --timeout "$timeout")
+rollback=(--timeout "$timeout")
 # Helm 4's server-side apply fails halfway on a field that kubectl or an autoscaler has changed, and forcing it would undo the change.
-[[ $upgrade_help != *--server-side* ]] || upgrade+=(--server-side=false)
+[[ $upgrade_help != *--server-side* ]] || { upgrade+=(--server-side=false) && rollback+=(--server-side=false); }
 
 # The context is fixed now, so that switching it in another terminal does not affect the remaining steps.
 context=${context:-$(kubectl config current-context)} || fail "no cluster is selected. Set KUBECONFIG, or pass --context."
@@ -156,6 +158,7 @@ kubectl wait apiservices --selector app.kubernetes.io/part-of=kruntimes --for co
   fail_in "$platform_namespace" "the API server cannot reach the run-extension-api on port 8443."
 
 step "Installing the Runtimes in namespace $namespace"
+undo_failed_revision "$namespace" runtimes "${rollback[@]}" || fail_in "$namespace" "could not undo the failed upgrade of the Runtimes."
 install_release "$namespace" runtimes "${runtimes[@]}"
 # Helm 3 does not wait for custom resources. After one timeout, kubectl reports a timeout for all remaining Runtimes, even ready ones.
 kubectl wait runtimes.kruntimes.io --namespace "$namespace" --selector app.kubernetes.io/instance=runtimes \

@@ -2,6 +2,8 @@
 import { join } from "node:path";
 import { afterAll, expect, inject, test } from "vitest";
 import { annotations } from "#api/labels.ts";
+import { runtimes } from "#api/resources.ts";
+import { root } from "#test/integration/support/krt.ts";
 import { pods } from "#kube/builtin.ts";
 import { installPlatform, platformNamespace, podsOf, release, small } from "#test/cluster/platform.ts";
 import { adminClient, helm, testNamespace } from "#test/cluster/support.ts";
@@ -20,14 +22,18 @@ async function installRuntimes(checkout: string, namespace: string): Promise<voi
   await helm(["install", "runtimes", chart, "-n", namespace, "--values", "-"], { input: JSON.stringify(values) });
 }
 
+function openShell(): Promise<PageShell> {
+  const programs = { kubectl: join(inject("programs"), "kubectl"), helm: join(inject("programs"), "helm") };
+  return PageShell.open(programs, { KUBECONFIG: inject("kubeconfig") });
+}
+
 test("the upgrade steps work, and the installer and krt doctor report a Pod that is too old", async () => {
   const client = adminClient();
   const checkout = await installLastRelease();
   await using own = await testNamespace("steps");
   const namespace = own.name;
   await installRuntimes(checkout, namespace);
-  const programs = { kubectl: join(inject("programs"), "kubectl"), helm: join(inject("programs"), "helm") };
-  await using shell = await PageShell.open(programs, { KUBECONFIG: inject("kubeconfig") });
+  await using shell = await openShell();
   const upgrade = (chart: string, flags: string) =>
     shell.run(
       `helm upgrade ${release} ${chart} -n ${platformNamespace} --reset-then-reuse-values --wait ${flags} 2>&1`,
@@ -55,4 +61,25 @@ test("the upgrade steps work, and the installer and krt doctor report a Pod that
     output: "STATUS: deployed",
   });
   expect(await shell.run(`krt -n ${namespace} run --runtime bash -- echo upgraded`)).toMatch(/^upgraded$/m);
+});
+
+test("the installer removes the fields that only a failed upgrade has set", async () => {
+  await installPlatform();
+  await using own = await testNamespace("failed");
+  await installRuntimes(root, own.name);
+  await using shell = await openShell();
+  const upgrade = `helm upgrade runtimes charts/kruntimes-runtimes -n ${own.name} --reset-then-reuse-values`;
+  const selector = async () => {
+    const { spec } = await adminClient().of(runtimes).get({ namespace: own.name, name: "bash" });
+    return spec.template.spec.nodeSelector;
+  };
+
+  // Helm changes the Runtime bash, but the cluster rejects the other Runtime.
+  const invalid = "runtimes.python.enabled=true,runtimes.python.env[0].name=A,runtimes.python.volumes[0].name=workspace";
+  await shell.run(`${upgrade} --set runtimes.bash.nodeSelector.typo=1x --set '${invalid}' || true`);
+  expect(await selector()).toEqual({ typo: "1x" });
+
+  await shell.run(`. scripts/install/failed-revision.sh; undo_failed_revision ${own.name} runtimes`);
+  await shell.run(`${upgrade} --set runtimes.bash.nodeSelector.pool=work`);
+  expect(await selector()).toEqual({ pool: "work" });
 });
