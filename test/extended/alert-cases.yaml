@@ -149,3 +149,20 @@ tests:
             exp_annotations: { summary: "The artifact store in namespace bytes is more than 80% full." }
           - exp_labels: { severity: warning, namespace: inodes, persistentvolumeclaim: store-runtimes }
             exp_annotations: { summary: "The artifact store in namespace inodes is more than 80% full." }
+  - name: an unavailable API of kruntimes alerts after 2 minutes, and other APIs do not
+    interval: 1m
+    input_series:
+      - series: 'aggregator_unavailable_apiservice{name="v1alpha1.logs.kruntimes.io"}'
+        values: 0 0 0 0 1 1 1 1
+      - series: 'aggregator_unavailable_apiservice{name="v1beta1.metrics.k8s.io"}'
+        values: 1+0x7
+    alert_rule_test:
+      - alertname: KruntimesExtensionAPIUnavailable
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: KruntimesExtensionAPIUnavailable
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: "The run-extension-api is unavailable, so logs cannot be read and no namespace can be deleted."

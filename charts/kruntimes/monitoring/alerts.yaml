@@ -21,6 +21,14 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "The admission webhook is unavailable, so Runs cannot be created." }
+      # The API server exports this metric. It also covers a network or a certificate that blocks healthy Pods.
+      - alert: KruntimesExtensionAPIUnavailable
+        expr: >-
+          max(aggregator_unavailable_apiservice{name=~".+[.]kruntimes[.]io"}) == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          { summary: "The run-extension-api is unavailable, so logs cannot be read and no namespace can be deleted." }
       - alert: KruntimesRunsWait
         expr: >-
           histogram_quantile(0.9, sum by (le) (rate(kruntimes_run_queue_seconds_bucket[10m]))) > 30
