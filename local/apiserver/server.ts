@@ -59,6 +59,8 @@ export interface ApiServer extends ApiHandler {
   readonly faults: FaultHooks;
   /** Resolves when everything stored so far is durable, if the storage is persistent. */
   settled(): Promise<void>;
+  /** Whether `settled` is waiting for disk space. */
+  isStalled(): boolean;
   /** Forgets all history: watches and pages from earlier versions get 410. */
   compact(): void;
   /** Stops all watches and timers. Later requests fail as if the connection were lost. */
@@ -156,6 +158,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     counters,
     faults,
     settled: async () => storage.settled?.(),
+    isStalled: () => storage.isStalled === true,
     compact: () => storage.compact(storage.revision),
     close() {
       closed = true;

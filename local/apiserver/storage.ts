@@ -52,6 +52,8 @@ export interface Storage {
    * before responding to another process, which must never see data that could still be lost.
    */
   settled?(): Promise<void>;
+  /** Whether `settled` is waiting for disk space. */
+  readonly isStalled?: boolean;
 }
 
 /** Order of keys as in etcd, where a namespace is followed by a slash. */

@@ -1,5 +1,5 @@
 import type { ApiStatus, WatchEvent } from "#api/meta.ts";
-import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
+import { diskFull, methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
 import { type Extension, type Extensions, extensionAt } from "#apiserver/extensions.ts";
 import type { ApiServer, Kind, StoredObject, UserInfo } from "#apiserver/index.ts";
 import { createOpenApi } from "#apiserver/openapi/documents.ts";
@@ -109,6 +109,9 @@ export function createFront(options: FrontOptions): HttpHandler {
   }
 
   async function resource(request: HttpRequest, kind: Kind | undefined): Promise<HttpResponse> {
+    // No response can be sent before the pending changes are stored, so the request would hang.
+    if (api.isStalled()) throw diskFull();
+
     const { path, query, signal } = request;
     const form = representation(negotiateFormat(request.headers.accept), kind, query, () => clock.now());
     const base = { method: verbMethod(request.method), path, query, signal };

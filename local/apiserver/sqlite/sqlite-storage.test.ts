@@ -169,10 +169,11 @@ test("a change that does not fit even in the reserve is stored and acknowledged 
   storage.put("things", draft("x"));
   const settled = storage.settled();
   commits.shift()?.();
-  expect(stored).toEqual([]);
+  expect([stored, storage.isStalled]).toEqual([[], true]);
   state.error = undefined;
   refills.shift()?.();
   await settled;
+  expect(storage.isStalled).toBe(false);
   expect(stored).toMatchObject([{ name: "x" }]);
 });
 

@@ -29,7 +29,7 @@ export interface SqliteStorageOptions {
  * {@link DurableStorage.settled} reports when it is done.
  *
  * While the disk is full, new objects are rejected with 503 and a retry delay. Existing objects can still be updated
- * and deleted, using the reserve.
+ * and deleted, using the reserve. If a program uses up the reserve too, the storage is stalled until there is space.
  *
  * If the file cannot be written for another reason, `soon` receives a callback that throws, which ends the process,
  * because memory then holds changes that will never be stored. No acknowledged change is lost, and no further change is
@@ -42,6 +42,7 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
   });
   let pending: (PromiseWithResolvers<void> & { readonly changes: Change[] }) | undefined;
   let isFull = true;
+  let isStalled = false;
   let broken: Error | undefined;
 
   const commit = (): void => {
@@ -52,7 +53,8 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
       store(pending.changes);
     } catch (error) {
       // The commit is retried when there is space.
-      if (error instanceof DiskFullError) return;
+      isStalled = error instanceof DiskFullError;
+      if (isStalled) return;
 
       const why = errorMessage(error);
       broken = new Error(`the state of the local cluster cannot be written: ${why}; the cluster is stopping`, {
@@ -63,6 +65,7 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
 
     const { resolve } = pending;
     pending = undefined;
+    isStalled = false;
     resolve();
   };
 
@@ -98,6 +101,9 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
   return {
     get revision() {
       return memory.revision;
+    },
+    get isStalled() {
+      return isStalled;
     },
     get: (key) => memory.get(key),
     list: (resource, namespace, after) => memory.list(resource, namespace, after),

@@ -24,8 +24,8 @@ afterEach(() => {
  * Fills the remaining disk space.
  * @returns a function that frees it
  */
-function fill(): () => void {
-  const path = join(directory, "taken");
+function fill(name = "taken"): () => void {
+  const path = join(directory, name);
   const file = openSync(path, "w");
   try {
     for (const size of [mib, 512]) {
@@ -60,7 +60,18 @@ test.skipIf(!canMount)(
       const create = () => client.of(runs).create({ ...big, metadata: { namespace, generateName: "big-" } as never });
       await expect.poll(() => create().then(() => "", String), { timeout: 60_000 }).toContain("disk is full");
       expect((await client.of(runs).get({ name: "before", namespace })).status?.phase).toBe("Succeeded");
+
+      // A program also takes the space that the cluster has released from its reserve.
+      const freeReserve = fill("reserve");
+      const before = { name: "before", namespace };
+      const annotations = { large: "x".repeat(200_000) };
+      const stalled = client.of(runs).patch(before, { metadata: { annotations } });
+      const read = () => client.of(runs).get(before, AbortSignal.timeout(30_000)).catch(String);
+      await expect.poll(read, { timeout: 120_000 }).toEqual(expect.stringContaining("disk is full"));
+
+      freeReserve();
       free();
+      await stalled.catch(() => undefined);
       await expect
         .poll(() => client.of(runs).create(bashRun("after", "true")).catch(String), { timeout: 60_000 })
         .toMatchObject({});

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { afterAll, expect, inject, test } from "vitest";
 import { annotations } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
-import { root } from "#test/integration/support/krt.ts";
 import { pods } from "#kube/builtin.ts";
 import { installPlatform, platformNamespace, podsOf, release, small } from "#test/cluster/platform.ts";
 import { adminClient, helm, testNamespace } from "#test/cluster/support.ts";
+import { root } from "#test/integration/support/krt.ts";
 import { runBlockTest } from "#test/support/guides/blocks.ts";
 import { PageShell } from "#test/support/task-page.ts";
 import { installLastRelease } from "#test/support/upgrade-release.ts";
@@ -75,7 +75,8 @@ test("the installer removes the fields that only a failed upgrade has set", asyn
   };
 
   // Helm changes the Runtime bash, but the cluster rejects the other Runtime.
-  const invalid = "runtimes.python.enabled=true,runtimes.python.env[0].name=A,runtimes.python.volumes[0].name=workspace";
+  const invalid =
+    "runtimes.python.enabled=true,runtimes.python.env[0].name=A,runtimes.python.volumes[0].name=workspace";
   await shell.run(`${upgrade} --set runtimes.bash.nodeSelector.typo=1x --set '${invalid}' || true`);
   expect(await selector()).toEqual({ typo: "1x" });
 
