@@ -12,6 +12,7 @@ import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts"
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 import { timestamp } from "#util/time.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 
@@ -36,6 +37,7 @@ async function readyPod() {
         name: "p",
         namespace,
         labels: { [labels.runtime]: "bash" },
+        annotations: currentAgent,
         ownerReferences: [controllerReference(replicaSets, set)],
       },
       spec: { containers: [{ name: "runtime", image: "x" }], nodeName: "n" },

@@ -12,6 +12,7 @@ import { makeCertificate } from "#kube/testing/certificates.ts";
 import { serveServices } from "#runtime/agent/services/service-port.ts";
 import { systemClock as clock } from "#system/adapters.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 import { sha256 } from "#util/hash.ts";
 import { frontProxy, requestHeaders } from "../support/extension-server.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
@@ -29,7 +30,7 @@ async function start(caller: CallerName) {
   for (const name of ["a-unreachable", "b-working"]) {
     const metadata = { name, namespace, labels: { [labels.runtime]: "bash" } };
     const pod = await client.of(pods).create({
-      metadata,
+      metadata: { ...metadata, annotations: currentAgent },
       spec: { containers: [{ name: "runtimed", image: "x", args: ["--artifact-claim=artifacts"] }] },
     });
     await client.of(pods).update({ ...pod, status: { conditions: [{ type: "Ready", status: "True" }] } }, "status");

@@ -46,7 +46,9 @@ test("the upgrade steps work, and the installer and krt doctor report a Pod that
   await expect.poll(() => podsOf(client, namespace, "bash"), polling).toHaveLength(1);
   const [{ metadata } = expect.unreachable()] = await podsOf(client, namespace, "bash");
   await client.of(pods).patch(metadata, { metadata: { annotations: { [annotations.agentVersion]: "9" } } });
-  const rejection = await shell.run(`scripts/install.sh localhost -n ${namespace} 2>&1 || echo "exit code $?"`);
+  const rejection = await shell.run(
+    `'${root}/scripts/install.sh' localhost -n ${namespace} 2>&1 || echo "exit code $?"`,
+  );
   expect(rejection).toMatch(new RegExp(`cannot skip a release:\n  ${namespace}/${metadata.name}\n.*\nexit code 1`));
   expect(await shell.run("krt doctor || true")).toContain(`Pod ${namespace}/${metadata.name} is from a release before`);
 
@@ -80,7 +82,7 @@ test("the installer removes the fields that only a failed upgrade has set", asyn
   await shell.run(`${upgrade} --set runtimes.bash.nodeSelector.typo=1x --set '${invalid}' || true`);
   expect(await selector()).toEqual({ typo: "1x" });
 
-  await shell.run(`. scripts/install/failed-revision.sh; undo_failed_revision ${own.name} runtimes`);
+  await shell.run(`. '${root}/scripts/install/failed-revision.sh'; undo_failed_revision ${own.name} runtimes`);
   await shell.run(`${upgrade} --set runtimes.bash.nodeSelector.pool=work`);
   expect(await selector()).toEqual({ pool: "work" });
 });

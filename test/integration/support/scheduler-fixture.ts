@@ -14,6 +14,7 @@ import type { Logger } from "#system/ports.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 
 const crds = readdirSync("crds").map((file) => parse(readFileSync(`crds/${file}`, "utf8")) as CustomResourceDefinition);
 export const namespace = "default";
@@ -83,7 +84,7 @@ export class SchedulerFixture {
         name,
         namespace,
         labels: { [labels.runtime]: set.metadata.labels?.[labels.runtime] ?? "" },
-        annotations: { [annotations.capacity]: JSON.stringify({ runs: runsPerPod }) },
+        annotations: { ...currentAgent, [annotations.capacity]: JSON.stringify({ runs: runsPerPod }) },
         ownerReferences: [controllerReference(replicaSets, set)],
       },
       spec: { containers: [{ name: "runtime", image: "bash:5" }], volumes },
