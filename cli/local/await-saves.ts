@@ -14,7 +14,7 @@ export async function awaitSaves(client: Client, env: Environment, signal: Abort
   let names: string[] = [];
   while (!signal.aborted) {
     const { items } = await client.of(persistentWorkspaces).list({ signal });
-    const saving = items.filter(({ status }) => status?.phase === "Bound" && pendingSave(status) !== undefined);
+    const saving = items.filter(({ status }) => pendingSave(status) !== undefined);
     if (saving.length === 0) return [];
     if (names.length === 0) env.err.write("Waiting until the files of workspaces are saved\n");
 

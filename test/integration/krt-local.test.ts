@@ -158,7 +158,10 @@ test("a Runtime with only a store saves the workspace of a deleted Pod, and down
   expect((await local("down")).code).toBe(0);
 
   expect((await local("up", "-d")).code).toBe(0);
-  expect(await inProcess("workspace", "restore", "work", "restored")).toMatchObject({ code: 0 });
+  expect(await inProcess("workspace", "restore", "work", "restored")).toMatchObject({
+    code: 0,
+    err: expect.not.stringContaining("krt:"),
+  });
   const read = await inProcess("run", "--runtime", "bash", "--workspace", "restored", "--", "stat", "-c", "%s", "data");
   expect(read).toMatchObject({ code: 0, out: `${100 * 2 ** 20}\n` });
 });

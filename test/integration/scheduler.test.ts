@@ -13,7 +13,7 @@ afterEach(async () => {
   fixture = new SchedulerFixture();
 });
 
-test("a Run is placed by one status write that names the Pod, its UID and the first epoch, and has no condition for an old agent", async () => {
+test("a Run is placed by one status write that names the Pod, its UID and the first epoch", async () => {
   const [pod] = await fixture.pool(1);
   await fixture.start();
   await fixture.run("a");
@@ -21,6 +21,7 @@ test("a Run is placed by one status write that names the Pod, its UID and the fi
   expect(await fixture.status("a")).toEqual({
     history: [expect.objectContaining({ from: "Pending", to: "Scheduled", event: "ASSIGN", writer: "scheduler" })],
     phase: "Scheduled",
+    conditions: [expect.objectContaining({ type: "Reconciling", status: "True" })],
     observedGeneration: 1,
     assignedPod: "p1",
     assignedPodUID: pod?.metadata.uid,
@@ -74,6 +75,7 @@ test("a Run without a Runtime reports that at once, and is placed when the Runti
   expect(await fixture.status("a")).toEqual({
     history: [expect.objectContaining({ from: "Pending", to: "Scheduled", event: "ASSIGN", writer: "scheduler" })],
     phase: "Scheduled",
+    conditions: [expect.objectContaining({ type: "Reconciling", status: "True" })],
     observedGeneration: 1,
     assignedPod: "p1",
     assignedPodUID: expect.any(String),
@@ -433,6 +435,7 @@ test("a Run in back-off is placed when it is due, not before", async () => {
   expect(await fixture.status("a")).toEqual({
     history: [expect.objectContaining({ from: "Pending", to: "Scheduled", event: "ASSIGN", writer: "scheduler" })],
     phase: "Scheduled",
+    conditions: [expect.objectContaining({ type: "Reconciling", status: "True" })],
     observedGeneration: 1,
     assignedPod: "p1",
     assignedPodUID: expect.any(String),

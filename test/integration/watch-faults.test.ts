@@ -2,6 +2,7 @@
  * Agents and the workspace controller reach the same result when watch events are duplicated, late, bursty or
  * interrupted.
  */
+
 import { afterEach, expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
@@ -9,6 +10,7 @@ import { createPersistentWorkspace } from "#controllers/persistent-workspace/ind
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
+import { currentAgent } from "#test/support/current-agent.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { ControlPlane } from "./support/control-plane.ts";
@@ -103,7 +105,13 @@ test.each(Object.entries(faults))(
       plane.create(
         pods,
         {
-          metadata: { name, namespace, labels: own, ownerReferences: [controllerReference(replicaSets, set)] },
+          metadata: {
+            name,
+            namespace,
+            labels: own,
+            annotations: currentAgent,
+            ownerReferences: [controllerReference(replicaSets, set)],
+          },
           spec: { ...spec, nodeName: "n" },
         },
         { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },

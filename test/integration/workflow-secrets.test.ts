@@ -97,7 +97,8 @@ test.each([
   ['echo "url=db://$(cat kept)" >> "$KRUNTIME_OUTPUTS"', { reason: "OutputsInvalid" }],
   ['echo "url=$(cat kept)" >> "$KRUNTIME_OUTPUTS"; exit 1', { phase: "Failed" }],
   ['touch "$KRUNTIME_ARTIFACTS_DIR/$(cat kept)"', { reason: "ArtifactInvalid" }],
-  ['echo "a=admin battery-staple" >> "$KRUNTIME_OUTPUTS"', { outputs: { a: "admin battery-staple" } }],
+  ['echo "a=battery-staple" >> "$KRUNTIME_OUTPUTS"', { reason: "OutputsInvalid" }],
+  ['echo "a=admin" >> "$KRUNTIME_OUTPUTS"', { outputs: { a: "admin" } }],
 ])("after an earlier step has passed on a secret, %s ends with %j", async (run, expected) => {
   const name = `w${++count}`;
   const steps = [

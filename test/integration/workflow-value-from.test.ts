@@ -15,7 +15,7 @@ const setting = (key: string, optional = false) => ({
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start();
-  await cluster.create(secrets, { ...named("db"), stringData: { password: "correct-horse", host: "db.example.com" } });
+  await cluster.create(secrets, { ...named("db"), stringData: { password: "correct-horse" } });
   await cluster.create(configMaps, { ...named("settings"), data: { mode: "production" } });
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(runtimes, bashRuntime({ secrets: ["db"], configMaps: ["settings"], saveWorkspaces: true }));
