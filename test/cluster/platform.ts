@@ -168,6 +168,8 @@ export function bashRuntime(namespace: string, change: Partial<Runtime["spec"]> 
           ],
         }),
       },
+      // Many tests check what happens to work whose files are lost with a Pod.
+      saveWorkspaces: false,
       ...change,
     },
   };

@@ -49,10 +49,10 @@ test.each([
   await using volume = await volumeFor(namespace, "artifacts");
   await apply([claimOf(namespace, "artifacts", volume)]);
   const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
-  const [pod] = await readyRuntime(
-    client,
-    bashRuntime(namespace, { artifactStore, capacity: { resources: { runs: 8 } } }),
-  );
+  const runtime = bashRuntime(namespace, { artifactStore, capacity: { resources: { runs: 8 } } });
+  // Without this field, only the current release saves workspaces.
+  const { saveWorkspaces: _saves, ...spec } = runtime.spec;
+  const [pod] = await readyRuntime(client, { ...runtime, spec });
   const old = { namespace, name: pod?.metadata.name ?? "" };
   const waits = "echo begun; until [ -e /tmp/go ]; do sleep 0.2; done; echo kept >$KRUNTIME_ARTIFACTS_DIR/file";
   const running = await client.of(runs).create(bashRun(namespace, "running", waits));
