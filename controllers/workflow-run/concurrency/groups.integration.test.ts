@@ -211,7 +211,10 @@ test("a job that is replaced while its run is suspended releases the group", asy
   const concurrency = { group: "g", "cancel-in-progress": "${{ run.name == 'c' }}" };
   const { plane, createInOrder, listRuns } = await setUp({ jobs: { a: waits("1m", { concurrency }) } });
   await createInOrder("a", "b");
-  await plane.client.of(workflowRuns).patch({ name: "b", namespace }, { spec: { suspend: true } });
+  await plane.create(workflowActions, {
+    metadata: { name: "suspend", namespace },
+    spec: { workflowRef: { name: "b" }, action: "Suspend" },
+  });
   await plane.elapse(60_000);
   await createInOrder("c");
   expect((await listRuns()).map(({ status }) => status?.jobs?.a?.phase)).toEqual(["Succeeded", "Failed", "Suspended"]);

@@ -50,9 +50,9 @@ export const workflowAction: MeasuredLifecycle = {
     },
   },
   impossible: {
-    "api/artifacts/expiry.ts": {
-      'isBatchResult: location.filesystem?.path ?? location.s3?.key ?? ""': hasLocation,
-      'isBatchResult: entry?.startsWith(batchEntry("")) ?? false': hasLocation,
+    "api/artifacts/stamp.ts": {
+      'isKeptWithBatch: location.filesystem?.path ?? location.s3?.key ?? ""': hasLocation,
+      'isKeptWithBatch: entry?.startsWith(batchEntry("")) ?? false': hasLocation,
     },
     "controllers/workflow-action/rejection.ts": {
       'findRejection: [true] if (value !== "Failed") return undefined;':
