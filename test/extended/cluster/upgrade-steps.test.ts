@@ -10,6 +10,7 @@ import { root } from "#test/integration/support/krt.ts";
 import { runBlockTest } from "#test/support/guides/blocks.ts";
 import { PageShell } from "#test/support/task-page.ts";
 import { installLastRelease } from "#test/support/upgrade-release.ts";
+import { propertiesOf } from "#util/json.ts";
 
 const polling = { timeout: 180_000, interval: 1000 };
 
@@ -73,7 +74,7 @@ test("the installer removes the fields that only a failed upgrade has set", asyn
   const upgrade = `helm upgrade runtimes charts/kruntimes-runtimes -n ${own.name} --reset-then-reuse-values`;
   const selector = async () => {
     const { spec } = await adminClient().of(runtimes).get({ namespace: own.name, name: "bash" });
-    return spec.template.spec.nodeSelector;
+    return propertiesOf(spec.template.spec).nodeSelector;
   };
 
   // Helm changes the Runtime bash, but the cluster rejects the other Runtime.
