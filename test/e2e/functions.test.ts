@@ -1,4 +1,5 @@
 /** Deploys and calls Functions with `krt` and only a kubeconfig. The shared installation has no gateway. */
+
 import { randomBytes } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,7 +11,7 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { defaultRuntime, namespaceWithStore } from "#test/cluster/defaults.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import { clientAs, installPlatform, podSpec, readyRuntime, small } from "#test/cluster/platform.ts";
-import { adminClient, image, kubectl, type Outcome } from "#test/cluster/support.ts";
+import { adminClient, image, kubectl, type Outcome, until } from "#test/cluster/support.ts";
 import { onRuns, tokenWith } from "#test/cluster/users.ts";
 import { wheel } from "#test/integration/support/package-index.ts";
 
@@ -125,7 +126,7 @@ test.concurrent("a user whose Role covers only runs cannot deploy, but can call 
   const source = { inline: handler("event"), inlinePath: "main.py" };
   const spec = { runtime: "python", source, mode: { function: { handler: "main.handle" } } };
   await admin.of(runs).create({ metadata: ref, spec });
-  await expect.poll(async () => (await admin.of(runs).get(ref)).status?.phase, polling).toBe("Ready");
+  await until(admin, runs, ref, ({ status }) => status?.phase === "Ready");
   expect(await outputOf(krt("function", "call", "single", "7"))).toBe("7");
 });
 

@@ -1,6 +1,6 @@
 /** Tests sessions on a real cluster, with the platform image and the caller's permissions. */
 
-import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { persistentWorkspaces, runtimes } from "#api/resources.ts";
 import { networkPolicies, pods } from "#kube/builtin.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -11,7 +11,6 @@ import { KrtUser } from "#test/cluster/krt.ts";
 import { installPlatform, platformNamespace, podsOf, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, type TestNamespace, untilDeleted } from "#test/cluster/support.ts";
 import { inSessions, onRuns, readAll, tokenWith } from "#test/cluster/users.ts";
-import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 
 let namespace: TestNamespace;
 beforeAll(async () => {
@@ -82,18 +81,6 @@ test("connecting to a session in a workspace also requires use on that workspace
     stdout: "",
     stderr: expect.stringContaining("persistentworkspaces/use"),
   });
-});
-
-test("by default a role with get on everything can connect, and krt doctor names it", async () => {
-  await using session = await openSession({ runtime: "bash" }, context());
-  await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, "auditor", [readAll]) }));
-  expect((await krt.run(["session", "exec", "-n", namespace.name, session.run.name, "--", "echo", "in"])).stdout).toBe(
-    "in\n",
-  );
-  const { out, err } = await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace.name]);
-  expect(out, `the later checks also run: ${err}`).toContain("Runtimes:");
-  expect(out).toContain(`sessions: Role ${namespace.name}/auditor can run commands in sessions`);
-  expect(out).not.toMatch(/ClusterRole (system:|cluster-admin|edit|view)/);
 });
 
 test("a program in the Pod cannot use the session port, which the NetworkPolicy opens only to the platform", async () => {

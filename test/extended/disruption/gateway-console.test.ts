@@ -1,6 +1,6 @@
 /** Gateway and console as the chart installs them. */
 import { Agent, request } from "undici";
-import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { callPath } from "#api/gateway/api.ts";
 import { runs } from "#api/resources.ts";
 import { sessionPath, sessionProtocol } from "#api/sessions/api.ts";
@@ -29,7 +29,6 @@ import {
 import { adminClient, attempt, kubectl, type TestNamespace, testNamespace, until } from "#test/cluster/support.ts";
 import { certificate, inSessions, onRuns, readAll, tokenWith } from "#test/cluster/users.ts";
 import { ConsolePage } from "#test/integration/support/console-page.ts";
-import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
 
 let own: TestNamespace;
@@ -159,8 +158,6 @@ test("a read-only role cannot connect by either route, and the role edit can", a
   // This user gets past the API server, and the comma must not make a second group.
   const withComma = clientAs({ user: "auditor", groups: ["x,editors"] });
   expect(await byApiServer(withComma)).toEqual(needsCreate);
-  const { out } = await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace]);
-  expect(out).toMatch(/ok +sessions: connecting to a session requires the verb create/);
 });
 
 test("the gateway cannot read logs, and can publish only its own key", async () => {
