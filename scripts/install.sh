@@ -11,8 +11,8 @@ Usage: $0 REGISTRY [OPTION...]
 Installs the kruntimes platform, Runtimes for Bash, Python and Node.js, and an artifact store with Helm, and checks them with a
 workflow. If the releases exist, this command upgrades them and keeps their values.
 
-The Runtimes of a first installation scale with demand, up to 64 Pods each, and a job can request 8 CPUs and 32 GiB. To change
-that, or to opt in for an existing release, set the values under autoscaling with --runtimes-values.
+The Runtimes scale with demand, up to 64 Pods each, and a job can request 8 CPUs and 32 GiB. To change that, set the values under
+autoscaling with --runtimes-values.
 
 A first installation deletes finished runs after 30 days, or when their namespace has 20000 newer objects. To change these limits,
 set retention.maxAge and retention.maxObjects with --platform-values. Artifacts expire after 7 days, so that the store's 10 GiB
@@ -41,8 +41,9 @@ context=
 platform_release=kruntimes
 platform_namespace=kruntimes
 timeout=10m
-platform=("$root/charts/kruntimes")
-runtimes=("$root/charts/kruntimes-runtimes")
+# Standard input provides the values that delete data. It comes first, so that the user's files override it.
+platform=("$root/charts/kruntimes" --values -)
+runtimes=("$root/charts/kruntimes-runtimes" --values -)
 set_option() {
   [[ $1 != --*-values ]] || [ -f "$2" ] || usage_error "$1: \"$2\" is not a file"
   case $1 in
@@ -83,7 +84,7 @@ if [ -n "$arch" ]; then
   for component in scheduler controller webhook runExtensionAPI console gateway receiver; do platform+=(--set "$component.$selector"); done
 fi
 
-# Without this check, the store's volume would stay pending until the timeout.
+# Without this check, the store's volume would stay pending until the timeout. Reads the release's values from standard input.
 check_storage() {
   local manifests
   manifests=$(helm template runtimes "${runtimes[@]}" --kube-version 1.32.0)
@@ -91,7 +92,8 @@ check_storage() {
   [[ $(kubectl get storageclasses 2>/dev/null) != *"(default)"* ]] || return 0
   [ -z "$(kubectl get persistentvolumes --output name)" ] || return 0
   fail "the artifact store needs a volume, but the cluster has no default StorageClass." \
-    "Set artifacts.storageClassName in a file, and pass the file with --runtimes-values."
+    "Set artifacts.storageClassName in a file, and pass the file with --runtimes-values." \
+    "To have no store, set artifacts.included.enabled to false instead."
 }
 
 # unready_runtimes NAMESPACE: prints why each Runtime of the release is not ready.
@@ -132,14 +134,14 @@ old_pods=$(kubectl get pods --all-namespaces --selector kruntimes.io/runtime --n
   "Upgrade one release at a time up to $oldest_release, wait until these Pods are deleted, and run this command again."
 
 existing=$(helm list --namespace "$namespace" --deployed --failed --pending --short --filter '^runtimes$')
+first_runtimes_values=
 if [ -z "$existing" ]; then
-  runtimes=(
-    --values "$root/charts/kruntimes-runtimes/values-recommended.yaml"
-    --values "$root/charts/kruntimes-runtimes/values-autoscaling.yaml"
-    --values "$root/charts/kruntimes-runtimes/values-expiry.yaml"
-    "${runtimes[@]}"
-  )
-  check_storage
+  # The store has 10 GiB. Caches, installations and failed jobs use up to 2 GiB each and logs 1 GiB, which leaves 3 GiB for Git
+  # commits and for the artifacts of 7 days.
+  first_runtimes_values='artifacts: { artifactRetention: 168h, logBudgetBytes: 1073741824 }'
+  check_storage <<<"$first_runtimes_values"
+else
+  helm get values runtimes --namespace "$namespace" --output yaml | check_storage
 fi
 
 # An uninstalled release leaves its CRDs and runs behind. A new retention must not delete those runs either.
@@ -149,17 +151,18 @@ if [ -n "$existing_runs" ] && [ -z "$existing_platform" ]; then
   existing_runs=$(kubectl get runs.kruntimes.io,workflowruns.kruntimes.io --all-namespaces --output name)
   existing_runs+=$(kubectl get batches.kruntimes.io --all-namespaces --output name 2>/dev/null || true)
 fi
-[ -n "$existing_platform$existing_runs" ] || platform=(--values "$root/charts/kruntimes/values-recommended.yaml" "${platform[@]}")
+first_platform_values=
+[ -n "$existing_platform$existing_runs" ] || first_platform_values='retention: { maxAge: 720h, maxObjects: 20000, runsPerWorkflow: 10 }'
 
 step "Installing the platform in namespace $platform_namespace (context $context, image $registry/kruntimes:$tag)"
-install_release "$platform_namespace" "$platform_release" "${platform[@]}"
+install_release "$platform_namespace" "$platform_release" "${platform[@]}" <<<"$first_platform_values"
 # Helm does not wait for APIServices.
 kubectl wait apiservices --selector app.kubernetes.io/part-of=kruntimes --for condition=Available --timeout "$timeout" >/dev/null ||
   fail_in "$platform_namespace" "the API server cannot reach the run-extension-api on port 8443."
 
 step "Installing the Runtimes in namespace $namespace"
 undo_failed_revision "$namespace" runtimes "${rollback[@]}" || fail_in "$namespace" "could not undo the failed upgrade of the Runtimes."
-install_release "$namespace" runtimes "${runtimes[@]}"
+install_release "$namespace" runtimes "${runtimes[@]}" <<<"$first_runtimes_values"
 # Helm 3 does not wait for custom resources. After one timeout, kubectl reports a timeout for all remaining Runtimes, even ready ones.
 kubectl wait runtimes.kruntimes.io --namespace "$namespace" --selector app.kubernetes.io/instance=runtimes \
   --for condition=Ready --timeout "$timeout" 2>&1 >/dev/null | sed '/timed out waiting/d; /context deadline/d' >&2 ||

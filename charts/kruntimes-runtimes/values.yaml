@@ -19,8 +19,9 @@ artifacts:
   # The included store, which is an S3 server that needs only a `ReadWriteOnce` volume. See docs/operations/artifact-stores.md.
   included:
     # Installs the server, and makes it the store of the Runtimes. `artifacts.size` and `artifacts.storageClassName` configure its
-    # volume. If you uninstall the release, the claim is kept for the next release with that name.
-    enabled: false
+    # volume. If you uninstall the release, the claim is kept for the next release with that name. By default, the server is
+    # installed unless `artifacts.enabled` selects another store. To have no store, set this to `false`.
+    enabled: null
     # The image of versitygw.
     image: { repository: kruntimes/store, tag: "", digest: "", pullPolicy: "" }
     # Name of a Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. If empty, the chart generates credentials and
@@ -45,7 +46,13 @@ artifacts:
     tolerations: []
     # Affinity rules for the Pod.
     affinity: {}
-  # Gives the Runtimes a store that you provide. The store is a shared volume unless you set `artifacts.s3`.
+    # Name of the PriorityClass for the Pod.
+    priorityClassName: ""
+    # Overrides fields of the Pod's security context, such as `runAsUser` and `fsGroup`, which are 65532.
+    podSecurityContext: {}
+    # Overrides fields of the container's security context.
+    securityContext: {}
+  # Replaces the included store with a store that you provide. The store is a shared volume unless you set `artifacts.s3`.
   enabled: false
   # Stores artifacts in an S3 bucket instead of a volume. Accepts the fields of a Runtime's `spec.artifactStore.s3` (see
   # docs/operations/artifact-stores.md), for example `{ bucket: artifacts, region: eu-central-1, credentialsSecretName: artifacts }`.
@@ -97,21 +104,22 @@ test:
     requests: { cpu: 10m, memory: 128Mi }
     limits: { cpu: 500m, memory: 512Mi }
 
-# Keeps Runs that share a Pod from reading or deleting each other's files: `Disabled`, `BestEffort` or `Required`. Empty means `Disabled`.
+# Keeps Runs that share a Pod from reading or deleting each other's files: `Disabled`, `BestEffort` or `Required`. Empty means `BestEffort`.
 confinement: ""
 
 # Lets every Runtime scale with demand, and gives a Run or a job a Pod with the CPU and memory that it requests. A Runtime's own
 # `autoscaling` overrides these values. See docs/operations/autoscaling.md.
 autoscaling:
-  # Turns autoscaling on. Each Runtime's `replicas` becomes its minimum. A Runtime with `replicas: external` is not changed.
-  enabled: false
+  # Adds Pods to each Runtime's `replicas` while Runs are waiting. It does not apply to a Runtime with `replicas: external`.
+  enabled: true
   # Maximum number of Pods of each Runtime.
   maxReplicas: 64
   # The most that one Run or job can request, on a shared or on an isolated Pod. You can add devices, such as `nvidia.com/gpu: 1`.
   maxResources: { cpu: 8, memory: 32Gi }
 
-# The Runtimes to create, by name. You can add your own. Every Runtime accepts the values that are listed for `bash`. The
-# chart's file `values-ci.yaml` adds the Runtime `ubuntu-latest` for GitHub workflows (see docs/concepts/github-actions.md#the-ci-image).
+# The Runtimes to create, by name. You can add your own. Every Runtime accepts the values that are listed for `bash`. The Pods of
+# `bash`, `python` and `node` have the same size, so that each can make way for another. The chart's file `values-ci.yaml` adds the
+# Runtime `ubuntu-latest` for GitHub workflows (see docs/concepts/github-actions.md#the-ci-image).
 runtimes:
   # A Runtime for Bash scripts.
   bash:
@@ -129,14 +137,15 @@ runtimes:
       pullPolicy: ""
     # Interpreter for scripts that have no shebang line: `bash`, `python` or `node`.
     interpreter: bash
-    # Number of warm Pods. Set this to `external` if KEDA or a HorizontalPodAutoscaler scales the Runtime.
-    replicas: 2
-    # Adds and removes Pods with demand, for example `{ minReplicas: 0, maxReplicas: 10 }`. `minReplicas` overrides `replicas`.
+    # Number of Pods that the Runtime keeps while it is idle. Set this to `external` if KEDA or a HorizontalPodAutoscaler scales it.
+    replicas: 1
+    # Overrides `autoscaling`, for example `{ minReplicas: 0, maxReplicas: 10 }`, or `{ enabled: false }` for a fixed pool.
+    # `minReplicas` overrides `replicas`.
     autoscaling: {}
     # Number of Runs that each Pod can execute at the same time.
-    runs: 2
-    # Other resources that each Pod offers to Runs and jobs, for example `{ licenses: 1 }`. `memory` defaults to the memory limit,
-    # or with `autoscaling.enabled` to the memory request.
+    runs: 4
+    # Other resources that each Pod offers to Runs and jobs, for example `{ licenses: 1 }`. `memory` defaults to the memory request,
+    # or without `autoscaling.enabled` to the memory limit.
     capacity: {}
     # Pods that each serve a single Run or job with `isolation: Pod`, for example `{ warm: 2, max: 20 }`. To let jobs size their
     # Pods, add a ceiling such as `maxResources: { cpu: 8, memory: 32Gi }`.
@@ -145,22 +154,28 @@ runtimes:
     rollout: {}
     # Settings of the Runtime's PodDisruptionBudget. To create no budget, set `{ enabled: false }`.
     disruptionBudget: {}
-    # Settings of the agent container, for example `{ resources: { limits: { cpu: 1 } } }` under a quota on `limits.cpu`.
+    # The `resources`, `env` and `volumeMounts` of the agent container, for example `{ resources: { limits: { cpu: 1 } } }`.
     agent: {}
     # Name of the RuntimeClass for the Pods. Use this to select a sandboxed container runtime, such as gVisor.
     runtimeClassName: ""
-    # Resource requests and limits of the container that executes Runs. To reserve disk space for the workspace, request
-    # `ephemeral-storage`, as `values-recommended.yaml` does.
+    # Name of the PriorityClass for the Pods.
+    priorityClassName: ""
+    # Overrides fields of the Pods' security context, such as `runAsUser` and `fsGroup`, which are 65532.
+    podSecurityContext: {}
+    # Overrides fields of the security context of the container that executes Runs. Set the user and the group in `podSecurityContext`.
+    securityContext: {}
+    # Resource requests and limits of the container that executes Runs. The small disk request lets a node hold many Pods. GKE
+    # Autopilot uses that request as the limit, so request the workspace's `sizeLimit` there.
     resources:
-      requests: { cpu: 250m, memory: 256Mi }
-      limits: { memory: 2Gi }
+      requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 1Gi }
+      limits: { memory: 4Gi }
     # Requests for each workflow job that does not set its own, for example `{ memory: 1Gi }`.
     defaultJobRequests: {}
     # Limits for each Run that does not set its own, for example `{ memory: 1Gi, disk: 4Gi, processes: 1000 }`.
     defaultLimits: {}
     # The volume to mount at `/workspace`, as a Kubernetes volume source. Shortly before `sizeLimit`, the Run that is filling it fails.
     workspace:
-      emptyDir: { sizeLimit: 10Gi }
+      emptyDir: { sizeLimit: 5Gi }
     # Names of the Secrets in this namespace that Runs may refer to.
     secrets: []
     # Names of the ConfigMaps in this namespace that Runs may refer to.
@@ -214,19 +229,38 @@ runtimes:
     image: { repository: kruntimes/python, tag: "", digest: "", pullPolicy: "" }
     # Interpreter for scripts that have no shebang line: `bash`, `python` or `node`.
     interpreter: python
-    # Number of warm Pods.
-    replicas: 2
+    # Number of Pods that the Runtime keeps while it is idle.
+    replicas: 1
     # Number of Runs that each Pod can execute at the same time.
-    runs: 2
+    runs: 4
     # Resource requests and limits of the container that executes Runs.
     resources:
-      requests: { cpu: 250m, memory: 512Mi }
+      requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 1Gi }
       limits: { memory: 4Gi }
     # The volume to mount at `/workspace`, as a Kubernetes volume source.
     workspace:
-      emptyDir: { sizeLimit: 10Gi }
+      emptyDir: { sizeLimit: 5Gi }
     # How long a Pod that is being deleted can continue its work.
     drainTimeout: 5m
+  # A Runtime for Node.js scripts.
+  node:
+    # Creates this Runtime.
+    enabled: true
+    # The image in which Runs execute.
+    image: { repository: kruntimes/node, tag: "", digest: "", pullPolicy: "" }
+    # Interpreter for scripts that have no shebang line: `bash`, `python` or `node`.
+    interpreter: node
+    # Number of Pods that the Runtime keeps while it is idle. Without `autoscaling.enabled`, set at least 1.
+    replicas: 0
+    # Number of Runs that each Pod can execute at the same time.
+    runs: 4
+    # Resource requests and limits of the container that executes Runs.
+    resources:
+      requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 1Gi }
+      limits: { memory: 4Gi }
+    # The volume to mount at `/workspace`, as a Kubernetes volume source.
+    workspace:
+      emptyDir: { sizeLimit: 5Gi }
   # A Runtime for the code interpreter, with IPython, the usual data packages and Node.js.
   python-data:
     # Creates this Runtime.
@@ -235,7 +269,7 @@ runtimes:
     image: { repository: kruntimes/python-data, tag: "", digest: "", pullPolicy: "" }
     # Interpreter for scripts that have no shebang line: `bash`, `python` or `node`.
     interpreter: python
-    # Number of warm Pods.
+    # Number of Pods that the Runtime keeps while it is idle.
     replicas: 1
     # Number of Runs that each Pod can execute at the same time.
     runs: 4

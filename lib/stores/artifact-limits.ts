@@ -35,7 +35,7 @@ export function artifactLimitsFor(artifactBytes: number): ArtifactLimits {
   return { artifacts: 32, artifactBytes, totalBytes, tree: { entries: 100_000, bytes: totalBytes, depth: 100 } };
 }
 
-/** 4 GiB fit into the recommended workspace, and twice into the included store, which copies the parts of an upload. */
+/** 4 GiB fit into the chart's default workspace, and twice into the included store, which copies the parts of an upload. */
 export const defaultArtifactLimits: ArtifactLimits = artifactLimitsFor(4 * gibibyte);
 
 /** Formats a number of bytes, e.g. `1 GiB`, `10 MiB` or `77 bytes`. */

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { oldestAgent } from "#api/runtimes/agent-version.ts";
+import { firstInstallationValues } from "#test/support/first-installation.ts";
 
 test.each([
   ["install.sh", "specify your registry"],
@@ -73,19 +74,14 @@ function describeStore(manifest: string): string {
   return stdout;
 }
 
-test("an upgrade that passes values-recommended.yaml again, as a GitOps tool does, lets no artifacts expire", () => {
-  const { artifacts } = parse(read("charts/kruntimes-runtimes/values-recommended.yaml"));
-  expect(artifacts).not.toHaveProperty("artifactRetention");
-});
-
-test("an upgrade that passes values-recommended.yaml again does not turn on autoscaling", () => {
-  expect(read("charts/kruntimes-runtimes/values-recommended.yaml")).not.toContain("autoscaling");
-  expect(parse(read("charts/kruntimes-runtimes/values.yaml")).autoscaling.enabled).toBe(false);
+test("the defaults of the charts delete no data, because they also apply to upgrades", () => {
+  expect(parse(read("charts/kruntimes-runtimes/values.yaml")).artifacts.artifactRetention).toBe("");
+  expect(Object.values(parse(read("charts/kruntimes/values.yaml")).retention).filter(Boolean)).toEqual([]);
 });
 
 test("the values of a new release leave the daily space for artifacts that the help text announces", () => {
   const { size } = parse(read("charts/kruntimes-runtimes/values.yaml")).artifacts;
-  const { artifactRetention, logBudgetBytes } = parse(read("charts/kruntimes-runtimes/values-expiry.yaml")).artifacts;
+  const { artifactRetention, logBudgetBytes } = firstInstallationValues().artifacts;
   const summary = describeStore(`
     requests: { cpu: 100m, ephemeral-storage: 5Gi }
     requests: { storage: ${size} }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Gives this machine's cluster what `npm run bench -- defaults` and `npm run bench -- argo` need.
 #
-#   bench-cluster.sh prepare  starts three nodes, installs or updates this checkout with the recommended values, and installs
+#   bench-cluster.sh prepare  starts three nodes, installs or updates this checkout, and installs
 #                             Argo Workflows. It repeats only the work that is outdated.
 #   bench-cluster.sh restore  removes all of that, except for the cached programs and images
 #
@@ -19,10 +19,10 @@ project_image=localhost/kruntimes-cluster/revenue:1
 argo=${ARGO_DIR:-}
 argo_manifests=$argo/manifests/bench
 
-# install_release RELEASE NAMESPACE CHART HELM-ARGUMENT...: unlike install.sh, this also applies changed recommended values.
+# install_release RELEASE NAMESPACE CHART HELM-ARGUMENT...: unlike install.sh, this drops the values of earlier calls.
 install_release() {
   "$bin/helm" --kubeconfig "$kubeconfig" upgrade --install --create-namespace --reset-values --wait --timeout 10m \
-    "$1" --namespace "$2" "$root/charts/$3" --values "$root/charts/$3/values-recommended.yaml" "${@:4}" >/dev/null
+    "$1" --namespace "$2" "$root/charts/$3" "${@:4}" >/dev/null
   say "the release $1 is installed"
 }
 
@@ -32,7 +32,8 @@ install_platform() {
   for component in scheduler controller webhook runExtensionAPI; do
     restarts+=(--set-string "$component.podAnnotations.image=$(image_id localhost/kruntimes:test)")
   done
-  install_release kruntimes kruntimes kruntimes --set image.repository=localhost/kruntimes,image.tag=test "${restarts[@]}"
+  install_release kruntimes kruntimes kruntimes --set image.repository=localhost/kruntimes,image.tag=test "${restarts[@]}" \
+    --set retention.maxAge=720h,retention.maxObjects=20000,retention.runsPerWorkflow=10
   kube wait apiservices --selector app.kubernetes.io/part-of=kruntimes --for condition=Available --timeout 10m >/dev/null
 }
 
@@ -65,8 +66,8 @@ prepare() {
   "$here/nodes.sh" join
   install_platform
   # build-images.sh does not build the image of the Runtime node, which no benchmark uses.
-  install_release runtimes "$namespace" kruntimes-runtimes --values "$root/charts/kruntimes-runtimes/values-expiry.yaml" \
-    --values "$root/charts/kruntimes-runtimes/values-autoscaling.yaml" \
+  install_release runtimes "$namespace" kruntimes-runtimes \
+    --set artifacts.artifactRetention=168h,artifacts.logBudgetBytes=1073741824 \
     --set imageRegistry=localhost,imageTag=test,runtimes.node.enabled=false \
     --set-string "artifacts.included.image.repository=${store%:*},artifacts.included.image.tag=${store##*:}"
   [ -z "$argo" ] || install_argo

@@ -3,20 +3,12 @@
 import { parseAllDocuments } from "yaml";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
+import { firstInstallationValues } from "#test/support/first-installation.ts";
 import { bashRuntime } from "./platform.ts";
 import { apply, helm, type TestNamespace, testNamespace } from "./support.ts";
 import { claimOf, volumeFor } from "./volumes.ts";
 
 const chart = "charts/kruntimes-runtimes";
-
-/** The values that `scripts/install.sh` passes for a new release. */
-export const newReleaseValues = ["recommended", "autoscaling", "expiry"].flatMap((name) => [
-  "--values",
-  `${chart}/values-${name}.yaml`,
-]);
-
-/** Tests provide a volume, because the included store would cost each of them another Pod. */
-export const providedStore = { enabled: true, included: { enabled: false } };
 
 /** Creates a {@link testNamespace} with the claim that a {@link defaultRuntime} uses as its store. */
 export async function namespaceWithStore(purpose: string): Promise<TestNamespace> {
@@ -34,8 +26,10 @@ export async function namespaceWithStore(purpose: string): Promise<TestNamespace
 let rendered: Promise<Runtime["spec"]> | undefined;
 
 async function renderSpec(): Promise<Runtime["spec"]> {
-  const args = ["template", "runtimes", chart, "--kube-version=1.32.0", ...newReleaseValues, "--values", "-"];
-  const manifests = await helm(args, { input: JSON.stringify({ artifacts: providedStore }) });
+  const args = ["template", "runtimes", chart, "--kube-version=1.32.0", "--values", "-"];
+  // Tests provide a volume, because the included store would cost each of them another Pod.
+  const artifacts = { enabled: true, ...firstInstallationValues().artifacts };
+  const manifests = await helm(args, { input: JSON.stringify({ artifacts }) });
   const objects = parseAllDocuments(manifests).map((document) => document.toJS() as Runtime | null);
   const runtime = objects.find((object) => object?.kind === "Runtime" && object.metadata.name === "bash");
   if (!runtime) throw new Error(`${chart} has no Runtime "bash"`);

@@ -108,7 +108,7 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
       metrics: { serviceMonitor: { enabled: true, labels: { release: "prometheus" } } },
     },
   },
-  runtimes: { chart: "kruntimes-runtimes", values: {} },
+  runtimes: { chart: "kruntimes-runtimes", values: { artifacts: { included: { existingSecret: "mine" } } } },
   "runtimes-included-store": {
     chart: "kruntimes-runtimes",
     values: {
@@ -116,12 +116,23 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
       imageTag: "1",
       podAnnotations: { "traffic.sidecar.istio.io/excludeInboundPorts": "10845" },
       nodeSelector: { "kubernetes.io/arch": "arm64" },
-      artifacts: { included: { enabled: true, existingSecret: "mine" } },
+      artifacts: {
+        included: {
+          existingSecret: "mine",
+          priorityClassName: "storage",
+          podSecurityContext: { runAsUser: 1000680000, fsGroup: null },
+          securityContext: { readOnlyRootFilesystem: false },
+        },
+      },
       runtimes: {
         bash: {
           replicas: null,
           podLabels: { team: "a" },
           defaultProbes: true,
+          priorityClassName: "work",
+          podSecurityContext: { runAsUser: 1000680000 },
+          securityContext: { readOnlyRootFilesystem: true },
+          agent: { env: [{ name: "A", value: "b" }], volumeMounts: [{ name: "ca", mountPath: "/etc/ca" }] },
           volumes: [{ name: "ca", configMap: { name: "ca-bundle" } }],
           volumeMounts: [{ name: "ca", mountPath: "/etc/ca", readOnly: true }],
           topologySpreadConstraints: [{ maxSkew: 1, topologyKey: "zone", whenUnsatisfiable: "ScheduleAnyway" }],
@@ -140,6 +151,7 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
       runtimes: {
         bash: {
           replicas: 0,
+          autoscaling: { enabled: false },
           serviceAccount: { annotations: { "eks.amazonaws.com/role-arn": "arn:aws:iam::111122223333:role/artifacts" } },
           env: [{ name: "A", value: "b" }],
           nodeSelector: { disk: "ssd" },
@@ -148,7 +160,11 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
           egress: { apiServerCIDRs: ["10.0.0.10/32"], allow: [{ ports: [{ port: 53, protocol: "UDP" }] }] },
         },
         python: { enabled: false },
-        node: { image: { repository: "node", tag: "24-slim" }, interpreter: "node", runs: 8 },
+        node: {
+          image: { repository: "node", tag: "24-slim" },
+          runs: 8,
+          workspace: { ephemeral: { volumeClaimTemplate: {} } },
+        },
       },
     },
   },
@@ -162,6 +178,22 @@ test.each(Object.entries(renderings))("%s is rendered as committed", async (name
   await expect(stdout).toMatchFileSnapshot(`golden/${name}.txt`);
 });
 
+test.each([
+  [{}, "http://store-runtimes.platform.svc:7070"],
+  [{ enabled: true }, "Filesystem"],
+  [{ enabled: true, s3: { bucket: "mine", endpoint: "https://s3.example.com" } }, "https://s3.example.com"],
+  [{ enabled: true, included: { enabled: true } }, "http://store-runtimes.platform.svc:7070"],
+  [{ enabled: true, included: { enabled: false } }, "Filesystem"],
+  [{ included: { enabled: false } }, undefined],
+])("with the artifacts values %j, the store is %s", async (artifacts, expected) => {
+  const { stdout } = await render("kruntimes-runtimes", { artifacts });
+
+  const objects = parseAllDocuments(stdout).map((document) => document.toJS());
+  const { artifactStore } = objects.find((object) => object?.kind === "Runtime").spec;
+  expect(artifactStore?.s3?.endpoint ?? artifactStore?.driver).toBe(expected);
+  expect(stdout.includes("kind: Deployment")).toBe(expected?.includes("store-runtimes") ?? false);
+});
+
 test.each(["external", null])("`replicas: %s` leaves a Runtime to an external autoscaler", async (replicas) => {
   const defaults = parse(await readFile("charts/kruntimes-runtimes/values.yaml", "utf8"));
   const image = { repository: "example.com/tools", tag: "1" };
@@ -171,7 +203,7 @@ test.each(["external", null])("`replicas: %s` leaves a Runtime to an external au
   ]);
   const runtimes = { ...Object.fromEntries(external), scaled: { image, interpreter: "bash" } };
 
-  const { stdout } = await render("kruntimes-runtimes", { autoscaling: { enabled: true }, runtimes });
+  const { stdout } = await render("kruntimes-runtimes", { runtimes });
 
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   const scaled = objects.filter((object) => object?.kind === "Runtime" && object.spec.autoscaling !== undefined);
@@ -364,7 +396,17 @@ const rejections: Record<string, { chart: Chart; values: object; message: string
   "two artifact stores": {
     chart: "kruntimes-runtimes",
     values: { artifacts: { included: { enabled: true }, s3: { bucket: "artifacts" } } },
-    message: "artifacts.s3 and artifacts.included.enabled are both set",
+    message: "artifacts.s3 is set, but the release uses the included store",
+  },
+  "a bucket that would be ignored": {
+    chart: "kruntimes-runtimes",
+    values: { artifacts: { s3: { bucket: "artifacts" } } },
+    message: "set artifacts.enabled=true",
+  },
+  "two workspace volumes": {
+    chart: "kruntimes-runtimes",
+    values: { runtimes: { mine: { image: { repository: "x" }, workspace: { ephemeral: {}, hostPath: {} } } } },
+    message: "at '/runtimes/mine/workspace'",
   },
   "an egress policy without the API server": {
     chart: "kruntimes-runtimes",
@@ -555,7 +597,7 @@ test.each([
 ])(
   "with the Runtimes %j and %j, the included store can delay its shutdown by %i seconds",
   async (runtimes, store, seconds) => {
-    const artifacts = { included: { enabled: true, ...store } };
+    const artifacts = { included: store };
     const { stdout } = await render("kruntimes-runtimes", { runtimes, artifacts });
     expect(stdout).toContain(`terminationGracePeriodSeconds: ${seconds}\n`);
   },

@@ -80,7 +80,7 @@ const objectsOf = (texts: readonly string[]) =>
 
 const confinement = ownCluster ? strictestConfinement : "BestEffort";
 
-/** The examples must also work on the Runtimes of the recommended installation. */
+/** The examples must also work on the Runtimes that the chart creates. */
 const withConfinement = (object: KubeObject & { readonly spec?: object }) =>
   object.kind === "Runtime" ? { ...object, spec: { ...object.spec, confinement } } : object;
 

@@ -38,7 +38,7 @@ test.runIf(ownCluster)(
     };
     const values = {
       artifacts: { enabled: true, s3: bucketStore(server.endpoint).s3 },
-      runtimes: { bash, python: { enabled: false } },
+      runtimes: { bash, python: { enabled: false }, node: { enabled: false } },
     };
     await helm(["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace, "--values", "-"], {
       input: JSON.stringify(values),

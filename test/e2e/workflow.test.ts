@@ -3,7 +3,6 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
-import { newReleaseValues, providedStore } from "#test/cluster/defaults.ts";
 import { installPlatform } from "#test/cluster/platform.ts";
 import { adminClient, apply, helm, image, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 import { volumeFor } from "#test/cluster/volumes.ts";
@@ -25,7 +24,7 @@ test.each(Object.entries(volumes))(
     await using volume = await volumeFor(namespace.name, "artifacts", { mode });
     const [repository, tag] = image("kruntimes-bash").split(/:(?=[^/:]*$)/);
     const values = {
-      artifacts: { ...providedStore, size: "1Gi", storageClassName: volume.storageClassName ?? "", chown },
+      artifacts: { enabled: true, size: "1Gi", storageClassName: volume.storageClassName ?? "", chown },
       runtimes: {
         bash: {
           image: { repository, tag, pullPolicy: "IfNotPresent" },
@@ -37,7 +36,7 @@ test.each(Object.entries(volumes))(
         node: { enabled: false },
       },
     };
-    const install = ["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace.name, ...newReleaseValues];
+    const install = ["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace.name];
     await helm([...install, "--values", "-"], { input: JSON.stringify(values) });
     await kubectl(["wait", "runtime", "--all", "-n", namespace.name, "--for=condition=Available", "--timeout=60s"]);
     await apply(

@@ -22,6 +22,7 @@ import { filesTarget, putSegment } from "#stores/batch-results.ts";
 import { isSourceEntry } from "#stores/location.ts";
 import { only } from "#stores/streams.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
+import { firstInstallationValues } from "#test/support/first-installation.ts";
 import { parseDuration } from "#util/duration.ts";
 import { timestamp } from "#util/time.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
@@ -32,7 +33,7 @@ const scale = 1024;
 const mebibyte = 1024 ** 2 / scale;
 
 const valuesOf = (file: string) => parse(readFileSync(`charts/${file}.yaml`, "utf8"));
-const { artifactRetention, logBudgetBytes } = valuesOf("kruntimes-runtimes/values-expiry").artifacts;
+const { artifactRetention, logBudgetBytes } = firstInstallationValues().artifacts;
 const retentionSeconds = (parseDuration(artifactRetention) ?? 0) / 1000;
 const storeBytes =
   Number(/^(\d+)Gi$/.exec(valuesOf("kruntimes-runtimes/values").artifacts.size)?.[1]) * 1024 * mebibyte;

@@ -53,25 +53,29 @@ tolerations:
 affinity:
   {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- with .pod.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 {{- end }}
 
-{{/* A container's security context for the `restricted` Pod Security Standard. */}}
-{{- define "runtimes.restricted" -}}
-runAsNonRoot: true
-runAsUser: 65532
-runAsGroup: 65532
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-capabilities: { drop: [ALL] }
-seccompProfile: { type: RuntimeDefault }
+{{/* The security contexts of a Pod and a container for the `restricted` Pod Security Standard. Both take the Pod's values. */}}
+{{- define "runtimes.podSecurityContext" -}}
+{{- $defaults := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- mergeOverwrite $defaults (.podSecurityContext | default dict) | toYaml }}
+{{- end }}
+
+{{- define "runtimes.securityContext" -}}
+{{- $defaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{- mergeOverwrite $defaults (.securityContext | default dict) | toYaml }}
 {{- end }}
 
 {{/* The kind of artifact store: included, s3, volume, or nothing. */}}
 {{- define "runtimes.storeKind" -}}
 {{- with .Values.artifacts }}
-{{- if and (.included).enabled .s3 }}
-{{- fail "artifacts.s3 and artifacts.included.enabled are both set. To use your bucket, set artifacts.enabled=true and artifacts.included.enabled=false." }}
-{{- else if (.included).enabled }}included
+{{- $isIncluded := ternary (not .enabled) .included.enabled (kindIs "invalid" .included.enabled) }}
+{{- if and $isIncluded .s3 }}
+{{- fail "artifacts.s3 is set, but the release uses the included store. To use your bucket, set artifacts.enabled=true and artifacts.included.enabled=false." }}
+{{- else if $isIncluded }}included
 {{- else if and .enabled .s3 }}s3
 {{- else if .enabled }}volume
 {{- end }}
@@ -131,11 +135,13 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- /* Adds the release's autoscaling to the values of a Runtime. */}}
 {{- define "runtimes.applyAutoscaling" }}
 {{- $shared := .root.Values.autoscaling | default dict }}
-{{- $own := .runtime.autoscaling | default dict }}
+{{- $own := omit (.runtime.autoscaling | default dict) "enabled" }}
+{{- $isEnabled := dig "enabled" $shared.enabled (.runtime.autoscaling | default dict) }}
+{{- $_ := set .runtime "autoscaling" $own }}
 {{- /* Helm removes a key from the values if its null overrides a default of the chart. */}}
-{{- $hasReplicasKey := or (hasKey .runtime "replicas") (has .name (list "bash" "python" "python-data")) }}
+{{- $hasReplicasKey := or (hasKey .runtime "replicas") (has .name (list "bash" "python" "node" "python-data")) }}
 {{- $isScaledExternally := and $hasReplicasKey (kindIs "invalid" .runtime.replicas) (not $own) }}
-{{- if and $shared.enabled (not $isScaledExternally) }}
+{{- if and $isEnabled (not $isScaledExternally) }}
 {{- $maxReplicas := max $shared.maxReplicas (.runtime.replicas | default 0) ($own.minReplicas | default 0) }}
 {{- $_ := set .runtime "autoscaling" (merge $own (dict "maxReplicas" $maxReplicas "maxResources" (deepCopy $shared.maxResources))) }}
 {{- $_ := set .runtime "isolatedPods" (merge (.runtime.isolatedPods | default dict) (dict "maxResources" (deepCopy .runtime.autoscaling.maxResources))) }}

@@ -36,7 +36,8 @@ spec:
     resources: { runs: {{ $runtime.runs | default 2 }}{{ range $resource, $amount := $runtime.capacity }}, {{ quote $resource }}: {{ toJson $amount }}{{ end }} }
   {{- with $runtime.workspace }}
   workspace:
-    {{- toYaml . | nindent 4 }}
+    {{- /* Helm merges the default emptyDir into another volume source. */}}
+    {{- omit . "emptyDir" | default . | toYaml | nindent 4 }}
   {{- end }}
   {{- with $store := include "runtimes.storeKind" $ }}
   saveWorkspaces: {{ $.Values.artifacts.saveWorkspaces | default false }}
@@ -109,6 +110,10 @@ spec:
       {{- with $runtime.runtimeClassName }}
       runtimeClassName: {{ . }}
       {{- end }}
+      {{- with $runtime.podSecurityContext }}
+      securityContext:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       {{- with $runtime.volumes }}
       volumes:
         {{- toYaml . | nindent 8 }}
@@ -116,17 +121,11 @@ spec:
       containers:
         - name: runtime
           {{- include "runtimes.image" (dict "root" $ "image" $runtime.image) | nindent 10 }}
-          {{- with $runtime.env }}
-          env:
+          {{- range $field := list "env" "volumeMounts" "resources" "securityContext" }}
+          {{- with get $runtime $field }}
+          {{ $field }}:
             {{- toYaml . | nindent 12 }}
           {{- end }}
-          {{- with $runtime.volumeMounts }}
-          volumeMounts:
-            {{- toYaml . | nindent 12 }}
-          {{- end }}
-          {{- with $runtime.resources }}
-          resources:
-            {{- toYaml . | nindent 12 }}
           {{- end }}
 {{- end }}
 {{- end }}

@@ -56,7 +56,8 @@ spec:
       {{- if .Values.artifacts.saveWorkspaces }}
       terminationGracePeriodSeconds: {{ $store.shutdownSeconds | default (include "runtimes.storeShutdownSeconds" .) }}
       {{- end }}
-      securityContext: { fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch }
+      securityContext:
+        {{- include "runtimes.podSecurityContext" $store | nindent 8 }}
       {{- with include "runtimes.podPlacement" (dict "root" . "pod" $store) | trim }}
       {{- . | nindent 6 }}
       {{- end }}
@@ -119,7 +120,7 @@ spec:
           resources:
             {{- toYaml $store.resources | nindent 12 }}
           securityContext:
-            {{- include "runtimes.restricted" . | nindent 12 }}
+            {{- include "runtimes.securityContext" $store | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /data }
       volumes:

@@ -49,6 +49,8 @@ spec:
   restartPolicy: Never
   activeDeadlineSeconds: 900
   serviceAccountName: {{ $name }}
+  securityContext:
+    {{- include "runtimes.podSecurityContext" dict | nindent 4 }}
   {{- with include "runtimes.podPlacement" (dict "root" $ "pod" dict) | trim }}
   {{- . | nindent 2 }}
   {{- end }}
@@ -76,5 +78,5 @@ spec:
       resources:
         {{- toYaml $.Values.test.resources | nindent 8 }}
       securityContext:
-        {{- include "runtimes.restricted" $ | nindent 8 }}
+        {{- include "runtimes.securityContext" dict | nindent 8 }}
 {{- end }}

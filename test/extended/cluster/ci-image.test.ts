@@ -14,8 +14,14 @@ test("a job with runs-on: ubuntu-latest builds a program in each language, and c
   await installPlatform();
   await using own = await testNamespace("ci-image");
   const resources = { requests: { cpu: "10m", memory: "128Mi", "ephemeral-storage": "1Gi" } };
-  const runtimes = { bash: { enabled: false }, python: { enabled: false }, "ubuntu-latest": { resources } };
-  const input = JSON.stringify({ imageRegistry: inject("imagePrefix"), imageTag: "test", runtimes });
+  const runtimes = {
+    bash: { enabled: false },
+    python: { enabled: false },
+    node: { enabled: false },
+    "ubuntu-latest": { resources },
+  };
+  const artifacts = { included: { enabled: false } };
+  const input = JSON.stringify({ imageRegistry: inject("imagePrefix"), imageTag: "test", artifacts, runtimes });
   const flags = ["--no-hooks", "--kube-version=1.34.0", `--values=${chart}/values-ci.yaml`, "--values=-"];
   await apply(await helm(["template", "runtimes", chart, "-n", own.name, ...flags], { input }));
   const rules = [{ apiGroups: ["kruntimes.io", "logs.kruntimes.io"], resources: ["*"], verbs: ["*"] }];

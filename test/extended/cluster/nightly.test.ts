@@ -87,7 +87,7 @@ describe.runIf(ownCluster).concurrent("an unattended installation", { timeout: 9
     await apply([claimOf(namespace, "store", volume)]);
     const [repository, tag] = script("install-cluster.sh", "store-image").split(":");
     const input = JSON.stringify({
-      artifacts: { included: { enabled: true, existingClaim: "store", image: { repository, tag } } },
+      artifacts: { included: { existingClaim: "store", image: { repository, tag } } },
     });
     const args = "template test charts/kruntimes-runtimes --kube-version=1.34.0 --values=- -s templates/store.yaml";
     await apply(await helm([...args.split(" "), "-n", namespace], { input }), namespace);

@@ -82,12 +82,14 @@ describe("with enforced NetworkPolicies", () => {
     const [repository, tag] = image("kruntimes-bash").split(/:(?=[^/:]*$)/);
     const common = { image: { repository, tag, pullPolicy: "IfNotPresent" }, resources: small, replicas: 1, runs: 8 };
     const values = {
+      autoscaling: { enabled: false },
       artifacts: { enabled: true, size: "1Gi", storageClassName: volume.storageClassName },
       runtimes: {
         bash: { ...common, nodeSelector: on("node2"), egress: { apiServerCIDRs: [`${await nodeAddress()}/32`] } },
         open: { ...common, nodeSelector: on("node3") },
         neighbor: { ...common, nodeSelector: on("node3") },
         python: { enabled: false },
+        node: { enabled: false },
       },
     };
     await helm(["install", "runtimes", "charts/kruntimes-runtimes", "-n", namespace, "--values", "-"], {

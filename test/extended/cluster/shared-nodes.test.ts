@@ -1,5 +1,5 @@
 /**
- * Three namespaces with the recommended values share three nodes, and nobody sizes a pool. Jobs report to a ledger and
+ * Three namespaces with the default values share three nodes, and nobody sizes a pool. Jobs report to a ledger and
  * wait for the test, so no result depends on the speed of the machine.
  */
 import { execFile } from "node:child_process";

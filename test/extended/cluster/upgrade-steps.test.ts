@@ -18,7 +18,8 @@ afterAll(() => installPlatform());
 
 async function installRuntimes(checkout: string, namespace: string): Promise<void> {
   const image = { repository: `${inject("imagePrefix")}/kruntimes-bash`, tag: "test", pullPolicy: "IfNotPresent" };
-  const values = { runtimes: { bash: { image, replicas: 1, resources: small }, python: { enabled: false } } };
+  const bash = { image, replicas: 1, resources: small };
+  const values = { artifacts: { included: { enabled: false } }, runtimes: { bash, python: { enabled: false } } };
   const chart = join(checkout, "charts/kruntimes-runtimes");
   await helm(["install", "runtimes", chart, "-n", namespace, "--values", "-"], { input: JSON.stringify(values) });
 }
@@ -59,7 +60,7 @@ test("the upgrade steps work, and the installer and krt doctor report a Pod that
   );
   await runBlockTest(shell, {
     page: "docs/operations/autoscaling.md",
-    contains: "autoscaling.enabled=true",
+    contains: "autoscaling.enabled=false",
     replace: { "my-team": namespace },
     output: "STATUS: deployed",
   });

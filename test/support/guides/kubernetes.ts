@@ -194,7 +194,7 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
   { page: "docs/operations/backup.md", contains: "etcdutl", reason: "it would replace the etcd of the test cluster" },
   {
     page: "docs/operations/autoscaling.md",
-    contains: "autoscaling.enabled=true",
+    contains: "autoscaling.enabled=false",
     reason: "test/extended/cluster/upgrade-steps.test.ts runs this block",
   },
 ];

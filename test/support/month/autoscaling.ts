@@ -6,7 +6,7 @@ import { bashJob, log, type MonthFixture, onceEach } from "./fixture.ts";
 import { polling } from "./run-history.ts";
 
 const name = "burst";
-/** As in `values-autoscaling.yaml`. */
+/** As in the values of the chart. */
 const slotsPerPod = 4;
 
 export async function poolOf({ client, namespace }: MonthFixture, runtime: string): Promise<string[]> {
