@@ -65,13 +65,14 @@ test.skipIf(!canMount)(
       const freeReserve = fill("reserve");
       const before = { name: "before", namespace };
       const annotations = { large: "x".repeat(200_000) };
-      const stalled = client.of(runs).patch(before, { metadata: { annotations } });
+      // This write is rejected at once if a controller's write has already stalled the storage.
+      const stalled = Promise.allSettled([client.of(runs).patch(before, { metadata: { annotations } })]);
       const read = () => client.of(runs).get(before, AbortSignal.timeout(30_000)).catch(String);
       await expect.poll(read, { timeout: 120_000 }).toEqual(expect.stringContaining("disk is full"));
 
       freeReserve();
       free();
-      await stalled.catch(() => undefined);
+      await stalled;
       await expect
         .poll(() => client.of(runs).create(bashRun("after", "true")).catch(String), { timeout: 60_000 })
         .toMatchObject({});
