@@ -1,4 +1,5 @@
 /** Confinement keeps the Runs of a shared Pod away from each other's files and processes. */
+import type { RuntimeSpec } from "../kinds/runtime.ts";
 
 /** The values of a Runtime's `spec.confinement` that turn it on. */
 export const confinementModes = ["BestEffort", "Required"] as const;
@@ -14,3 +15,6 @@ export interface ConfinementReport {
   /** Why Runs are not confined. Otherwise empty. */
   readonly problem: string;
 }
+
+export const confinementOf = (spec: Pick<RuntimeSpec, "confinement">): ConfinementMode | "Disabled" =>
+  spec.confinement ?? "BestEffort";

@@ -4,9 +4,14 @@ import { allRuntimes } from "./work.ts";
 
 const advice = "Use nodes that have Linux 5.19 or later with Landlock enabled, or set isolation: Pod on the Runs.";
 
-/** Reports what is in force for each Runtime that has turned confinement on. */
+const disabled = "confinement is disabled, so Runs that share a Pod can read and delete each other's files";
+
+/** Reports what is in force for each Runtime. */
 export const confinement: Check = async (context) =>
-  (await allRuntimes(context)).flatMap(({ metadata: { namespace, name }, status }) => {
+  (await allRuntimes(context)).flatMap(({ metadata: { namespace, name }, spec, status }) => {
+    if (spec.confinement === "Disabled")
+      return warning(`${namespace}/${name}: ${disabled}`, "Remove spec.confinement from the Runtime.");
+
     const condition = findCondition(status?.conditions, "Confined");
     if (condition === undefined) return [];
 

@@ -6,7 +6,7 @@
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { isDeleting } from "#api/meta.ts";
-import { type ConfinementReport, landlockAbis } from "#api/runtimes/confinement.ts";
+import { type ConfinementReport, confinementOf, landlockAbis } from "#api/runtimes/confinement.ts";
 import { type ConditionState, removeCondition, setCondition } from "#api/status/conditions.ts";
 import { hasPodEnded } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
@@ -23,10 +23,11 @@ const modeOf = (pod: Pod) => pod.metadata.labels?.[labels.confinement];
 
 /** @param pods the shared Pods */
 export function observeConfinement(
-  { spec: { confinement = "Disabled" } }: Runtime,
+  runtime: Runtime,
   pods: readonly Pod[],
   reportOf: (pod: Pod) => ConfinementReport | undefined,
 ): ObservedConfinement {
+  const confinement = confinementOf(runtime.spec);
   if (confinement === "Disabled") return {};
 
   const activePods = pods.filter((pod) => !isDeleting(pod) && !hasPodEnded(pod));

@@ -3,6 +3,7 @@ import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { gracePeriodOf } from "#api/runs/grace-period.ts";
 import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
+import { confinementOf } from "#api/runtimes/confinement.ts";
 import { podContainers, podPaths, podPorts, podVolumes, referencePaths } from "#api/runtimes/pod-layout.ts";
 import { identityArgs } from "#api/runtimes/program-identity.ts";
 import { capacityOf, drainTimeoutOf, logBudgetOf } from "#api/runtimes/spec.ts";
@@ -67,7 +68,8 @@ const keepsLogs = ({ spec }: Runtime) => logBudgetOf(spec) > 0;
  * `runtime` container, and adds the agent as a native sidecar.
  */
 export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTemplateSpec {
-  const { template, terminationGracePeriod, confinement = "Disabled" } = runtime.spec;
+  const { template, terminationGracePeriod } = runtime.spec;
+  const confinement = confinementOf(runtime.spec);
   const { cluster } = settings;
   const user = template.spec as PodTemplateSpec["spec"];
   const metadata = (template.metadata ?? {}) as NonNullable<PodTemplateSpec["metadata"]>;
@@ -233,7 +235,7 @@ const unprivileged = (container: Container): Container => ({
  */
 function server(runtime: Runtime, container: Container, cluster: ClusterSettings | undefined): Container {
   const { interpreter, command } = runtime.spec.server ?? {};
-  const { confinement = "Disabled" } = runtime.spec;
+  const confinement = confinementOf(runtime.spec);
   return {
     ...(cluster && runtime.spec.defaultProbes && defaultProbes),
     ...unprivileged(container),

@@ -47,6 +47,7 @@ class NodeFixture {
       },
       directories: {
         make: (path) => void this.directories.add(path),
+        makeVolume: (path) => path,
         publish: (path, values) => void this.published.set(path, Object.fromEntries(values)),
         remove: async (path) => void this.directories.delete(path),
         list: async (path) =>

@@ -1,6 +1,7 @@
 import { annotations, labels } from "#api/labels.ts";
 import { type KubeObject, keyOf, objectKey } from "#api/meta.ts";
 import { agentVersionOf, currentAgentVersion } from "#api/runtimes/agent-version.ts";
+import { podVolumes } from "#api/runtimes/pod-layout.ts";
 import { configMaps, type Pod, type PodStatus, persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
 import { createController } from "#kube/controller.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
@@ -28,6 +29,8 @@ export interface NodeDeps extends KubeDeps {
 /** The directories of Pods and claims; the adapter is `system-directories.ts`. */
 export interface Directories {
   make(path: string): void;
+  /** Creates a volume that confinement protects, and returns the path that programs should use. */
+  makeVolume(path: string): string;
   remove(path: string): Promise<void>;
   /** Returns the names in a directory, or none if it does not exist. */
   list(path: string): Promise<readonly string[]>;
@@ -134,10 +137,14 @@ export function createNode(deps: NodeDeps): LocalNode {
   function start(key: string, pod: Pod): PodRunner | PlanFailure {
     const { uid, namespace } = pod.metadata;
     const names = [...claims.values()].filter((claim) => claim.metadata.namespace === namespace);
-    const plan = planPod(pod, deps.layout, new Set(names.map((claim) => claim.metadata.name)));
+    deps.directories.make(deps.layout.podDirectory(uid));
+    deps.directories.makeVolume(deps.layout.podVolume(uid, podVolumes.socket));
+    const workspace = deps.directories.makeVolume(deps.layout.podVolume(uid, podVolumes.workspace));
+    const podVolume = (_: string, name: string) =>
+      name === podVolumes.workspace ? workspace : deps.layout.podVolume(uid, name);
+    const plan = planPod(pod, { ...deps.layout, podVolume }, new Set(names.map((claim) => claim.metadata.name)));
     if ("reason" in plan) return plan;
 
-    deps.directories.make(deps.layout.podDirectory(uid));
     for (const directory of plan.directories) deps.directories.make(directory);
     references.publish(namespace ?? "", plan.references);
     if (plan.references.length > 0) mounted.set(uid, plan.references);

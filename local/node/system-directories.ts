@@ -10,6 +10,7 @@ import {
 } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { abandonedVolumes, makeVolume } from "./linked-volumes.ts";
 import type { Directories } from "./node.ts";
 
 /** Real directories that only their owner can access. */
@@ -17,8 +18,11 @@ export const systemDirectories: Directories = {
   make(path) {
     mkdirSync(path, { recursive: true, mode: 0o700 });
   },
+  makeVolume,
   async remove(path) {
     await rm(path, { recursive: true, force: true });
+    // Another cluster may be deleting the same volumes, and the next call deletes what remains.
+    await Promise.allSettled(abandonedVolumes().map((volume) => rm(volume, { recursive: true, force: true })));
   },
   // Like the kubelet, writes the current values to a directory and then replaces a link to it.
   publish(path, values) {

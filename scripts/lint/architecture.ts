@@ -213,6 +213,7 @@ export const adapters: readonly string[] = [
   "local/apiserver/sqlite/private-file.ts",
   "local/apiserver/sqlite/reserve.ts",
   "local/node/socket-root.ts",
+  "local/node/linked-volumes.ts",
   "local/state/files.ts",
   "lib/agent-link/links.ts",
   "lib/agent-link/session-relay.ts",

@@ -1,6 +1,4 @@
-/**
- * Confinement on a local cluster. The SDK scenarios and the tests of dependencies, including `npm ci`, also turn it on.
- */
+/** Confinement on a local cluster. */
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
@@ -28,7 +26,7 @@ describe.runIf(landlockAbi >= landlockAbis.files)("with confinement", () => {
   beforeAll(async () => {
     server = cleanup.adopt(await TestCluster.start(), (started) => started.stop());
     await server.create(persistentVolumeClaims, claim);
-    await server.create(runtimes, bashRuntime());
+    await server.create(runtimes, bashRuntime({ confinement: "Disabled" }));
     await server.ready("bash", 1);
     cluster = cleanup.use(await connect({ kubeconfig: server.cluster.kubeconfig }));
     await server.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { confinement: "Required" } });
@@ -44,6 +42,19 @@ describe.runIf(landlockAbi >= landlockAbis.files)("with confinement", () => {
     await server.until(runtimes, "bash", ({ status }) => isTrue(status?.conditions, "Confined"));
     const { out } = await krtInProcess(server.cluster.kubeconfig, ["doctor"]);
     expect(out).toContain(`confinement: default/bash: Landlock ABI ${landlockAbi} protects`);
+  });
+
+  test("krt doctor reports a Runtime that is not confined", async () => {
+    await server.create(runtimes, bashRuntime({ confinement: "Disabled", replicas: 0 }, "open"));
+    const { out } = await krtInProcess(server.cluster.kubeconfig, ["doctor"]);
+    expect(out).toContain("confinement: default/open: confinement is disabled");
+  });
+
+  test("a Runtime is confined by default, and its Runs can use /tmp although the state directory is there", async () => {
+    await server.create(runtimes, bashRuntime({}, "plain"));
+    const script = 'rm "$(mktemp --tmpdir=/tmp)" && ! mkdir ../other';
+    await server.create(runs, bashRun("plain", script, { runtime: "plain" }));
+    expect((await server.finished("plain")).status?.phase).toBe("Succeeded");
   });
 
   test("a task is confined, unless it has an isolated Pod", async () => {

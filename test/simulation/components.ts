@@ -144,6 +144,7 @@ export class Components {
           processes: this.#node.processesFor(proc),
           directories: proc.guard("directories", {
             make() {},
+            makeVolume: (path: string) => path,
             publish() {},
             remove: (path: string) => this.#node.remove(path),
             list: async () => [...this.#node.pods.keys()],

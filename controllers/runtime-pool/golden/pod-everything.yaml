@@ -8,6 +8,7 @@ metadata:
     app.kubernetes.io/instance: bash
     app.kubernetes.io/managed-by: kruntimes
     kruntimes.io/keeps-logs: "true"
+    kruntimes.io/confinement: BestEffort
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
     kruntimes.io/agent-version: "10"
@@ -54,6 +55,8 @@ spec:
         - --command=python3
         - --command=-u
         - --storage={"bytes":1073741824,"name":"volume workspace","paths":["/workspace"]}
+        - --confinement=BestEffort
+        - --workspace-root=/workspace
     - name: database
       image: postgres
       securityContext:

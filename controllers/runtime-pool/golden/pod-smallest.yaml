@@ -6,6 +6,7 @@ metadata:
     app.kubernetes.io/component: runtime
     app.kubernetes.io/instance: bash
     app.kubernetes.io/managed-by: kruntimes
+    kruntimes.io/confinement: BestEffort
   annotations:
     kruntimes.io/agent-version: "10"
     kruntimes.io/capacity: '{"runs":2}'
@@ -26,6 +27,8 @@ spec:
         - executor
         - --socket=/run/kruntimes/executor.sock
         - --interpreter=bash
+        - --confinement=BestEffort
+        - --workspace-root=/workspace
       volumeMounts:
         - name: workspace
           mountPath: /workspace

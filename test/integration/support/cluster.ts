@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
@@ -13,6 +13,7 @@ import { httpTransport } from "#kube/http-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import type { Transport } from "#kube/transport.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "#local/cluster.ts";
+import { systemDirectories } from "#local/node/system-directories.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { silentLogger } from "#system/silent-logger.ts";
@@ -101,7 +102,7 @@ export class TestCluster {
   async stop(): Promise<void> {
     await this.transport.close();
     await this.cluster.stop();
-    await rm(this.directory, { recursive: true, force: true });
+    await systemDirectories.remove(this.directory);
   }
 
   create<T extends KubeObject>(resource: ResourceType<T>, object: New<NoInfer<T>>): Promise<T> {

@@ -43,7 +43,7 @@ export const containment: readonly BlockTest[] = [
     contains: "jsonpath",
     replace: { bash: "reported" },
     script: (block) => `
-      ${apply({ ...bashRuntime, metadata: { name: "reported" }, spec: { ...bashRuntime.spec, confinement: "BestEffort" } })}
+      ${apply({ ...bashRuntime, metadata: { name: "reported" } })}
       until ${commandsOf(block)} | grep Landlock; do sleep 0.2; done`,
     output: "...Landlock...",
   },
