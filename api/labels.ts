@@ -174,6 +174,8 @@ export const annotations = {
   endpoint: "kruntimes.io/endpoint",
   /** On the Lease of a Runtime Pod, the confinement that is in force, as JSON. */
   confinementReport: "kruntimes.io/confinement-report",
+  /** Set to `true` on the Run of a step that shares its Pod. If the Run is confined, it cannot use files in /tmp. */
+  denyTmp: "kruntimes.io/deny-tmp",
   /** On a Runtime, the time (RFC 3339) until which it keeps a Pod that only reads its artifact store. */
   readUntil: "kruntimes.io/read-until",
   /** On a Runtime, any value. When it changes, new runs install their dependencies again. */

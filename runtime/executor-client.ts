@@ -110,6 +110,8 @@ export interface ExecuteRequest extends AccountRequest {
   readonly allowedPaths?: readonly string[];
   /** Further directories, whose files a confined program can only read and execute. */
   readonly readOnlyPaths?: readonly string[];
+  /** Whether a confined program must not read or write the files in /tmp. */
+  readonly deniesTmp?: boolean;
   /** How long the server may wait between reads of the program's output, to receive many small writes at once. */
   readonly readIntervalMs?: number;
   /** A short description for people, which {@link ExecutorClient.list} returns. */

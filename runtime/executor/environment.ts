@@ -26,6 +26,7 @@ export function environmentOf(
       PATH: `${request.pathPrefix}:${request.env.PATH ?? containerEnv.PATH ?? "/usr/bin:/bin"}`,
     }),
     ...request.platformEnv,
+    ...(request.deniesTmp && { JAVA_TOOL_OPTIONS: javaOptions(request, containerEnv) }),
     // The commands of a session share their platform variables, but not their directory.
     ...(request.platformEnv?.PWD !== undefined && { PWD: request.workingDir }),
     [runUidName]: request.runUid,
@@ -33,6 +34,12 @@ export function environmentOf(
     [executorName]: executor,
     ...(request.operation !== undefined && { [operationName]: request.operation }),
   };
+}
+
+/** The JVM ignores TMPDIR. The user's options come last, so they can override this property. */
+function javaOptions(request: ExecuteRequest, containerEnv: Readonly<Record<string, string | undefined>>): string {
+  const own = request.env.JAVA_TOOL_OPTIONS ?? containerEnv.JAVA_TOOL_OPTIONS ?? "";
+  return `-Djava.io.tmpdir="${request.platformEnv?.TMPDIR}" ${own}`.trim();
 }
 
 /**

@@ -181,6 +181,7 @@ test("a variable called __proto__ is an ordinary variable", () => {
     pathPrefix: "",
     allowedPaths: [],
     readOnlyPaths: [],
+    deniesTmp: false,
     description: "",
     readIntervalMs: 0,
   };

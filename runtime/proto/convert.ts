@@ -56,6 +56,7 @@ export function requestToWire(request: ExecuteRequest): Wire.ExecuteRequest {
     pathPrefix: request.pathPrefix ?? "",
     allowedPaths: request.allowedPaths ?? [],
     readOnlyPaths: request.readOnlyPaths ?? [],
+    deniesTmp: request.deniesTmp ?? false,
     readIntervalMs: request.readIntervalMs ?? 0,
     backgroundOwner: request.backgroundOwner ?? "",
     description: request.description ?? "",

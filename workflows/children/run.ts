@@ -25,6 +25,8 @@ export interface ChildRunInput extends ValueOrigins {
   readonly resources?: RunSpec["resources"] | undefined;
   readonly identity?: RunSpec["identity"] | undefined;
   readonly maskedKeys?: JobPlan["maskedKeys"];
+  /** Whether the step must not use the files in its Pod's /tmp. */
+  readonly deniesTmp?: boolean;
   readonly step: StepPlan;
   /** For a step of an Action, the name of the step that uses the Action. */
   readonly parent?: string | undefined;
@@ -130,6 +132,7 @@ export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env"
       annotations: {
         ...shareAnnotations(owner),
         ...attemptAnnotation(owner),
+        ...(input.deniesTmp && { [annotations.denyTmp]: "true" }),
         ...(sequence > 0 && { [annotations.sequence]: `${sequence}` }),
         ...(input.queueTime !== undefined && { [annotations.queueTime]: input.queueTime }),
         ...(handoffSeconds > 0 && { [annotations.handoffSeconds]: `${handoffSeconds}` }),

@@ -31,7 +31,7 @@ import { stepResources } from "./resources.ts";
 import { hasWithdrawnRun, replacingWorkspace } from "./unready-pod.ts";
 import {
   crashIn,
-  isIsolatedOn,
+  getsOwnPod,
   runtimeNameOf,
   startFailure,
   whyFilesLost,
@@ -133,7 +133,7 @@ function whyWithdrawn(context: JobContext): string | undefined {
 
 function queueKeyOf(context: JobContext): string | undefined {
   const runtime = runtimeNameOf(context);
-  if (!runtime.ok || isIsolatedOn(context, runtime.value)) return undefined;
+  if (!runtime.ok || getsOwnPod(context, runtime.value)) return undefined;
 
   const resolvedResources = stepResources(context, runtime.value);
   return resolvedResources.ok ? queueKey(runtime.value, resolvedResources.resources) : undefined;

@@ -5,6 +5,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -214,4 +216,27 @@ test("without a ceiling, a job can request only what the template provides", asy
   expect((await endedJob())?.message).toContain(
     "allows at most 2Gi; change the request, or spec.isolatedPods.maxResources",
   );
+});
+
+const usesTmp = { steps: [{ run: "sort orders > /tmp/orders" }] };
+
+test.each<[string, Partial<JobSpec>, Partial<RuntimeSpec>, string, string | undefined]>([
+  ["does not name /tmp", {}, {}, "RuntimePodLocal", "true"],
+  ["names /tmp", usesTmp, {}, "DedicatedPod", undefined],
+  ["names /tmp and has a service", { ...usesTmp, services: { db: { image: "mysql" } } }, {}, "DedicatedPod", undefined],
+  ["names /tmp and rejects isolation", { ...usesTmp, isolation: "None" }, {}, "RuntimePodLocal", "true"],
+  ["names /tmp and cannot get an isolated Pod", usesTmp, { isolatedPods: { max: 0 } }, "RuntimePodLocal", "true"],
+  ["names /tmp on a Runtime without confinement", usesTmp, { confinement: "Disabled" }, "RuntimePodLocal", undefined],
+])("a job that %s gets the right kind of Pod and access to /tmp", async (_, job, change, mode, deniesTmp) => {
+  const { plane, submit } = await start();
+  const spec = { ...change, isolatedPods: { defaultForJobs: false, ...change.isolatedPods } };
+  await plane.client.of(runtimes).patch({ name: "ci", namespace }, { spec });
+  await plane.elapse(1000);
+  await submit(job);
+  await plane.elapse(1000);
+
+  const workspaces = await plane.client.of(persistentWorkspaces).list({ namespace });
+  expect(workspaces.items.map(({ spec }) => [spec.mode, spec.pod])).toEqual([[mode, undefined]]);
+  const { items } = await plane.client.of(runs).list({ namespace });
+  expect(items.map(({ metadata }) => metadata.annotations?.[annotations.denyTmp])).toEqual([deniesTmp]);
 });

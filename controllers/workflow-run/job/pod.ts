@@ -10,7 +10,7 @@ import type { JobService } from "../step/runner.ts";
 import { stepRunners } from "../step/runners.ts";
 import { jobScope } from "../step/scope.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
-import { containerOf, isIsolatedOn } from "./workspace.ts";
+import { containerOf, getsOwnPod, isIsolatedOn } from "./workspace.ts";
 
 export type JobPod =
   /** `pod` is undefined for a job on a shared Pod. */
@@ -24,8 +24,11 @@ export function planJobPod(context: JobContext, runtime: string): JobPod {
   if (!evaluated.ok) return evaluated;
 
   const { requests } = evaluated;
-  if (!isIsolatedOn(context, runtime)) return { ok: true };
+  if (!getsOwnPod(context, runtime)) return { ok: true };
   if (!context.hasContainers) return { ok: true, pod: {} };
+
+  const size = Object.keys(requests).length > 0 ? { requests } : {};
+  if (!isIsolatedOn(context, runtime)) return { ok: true, pod: size };
 
   const image = containerOf(context)?.image;
   const scope = jobScope(context);
@@ -40,7 +43,7 @@ export function planJobPod(context: JobContext, runtime: string): JobPod {
       pod: {
         ...(image && { image }),
         ...(declared.length > 0 && { services: declared }),
-        ...(Object.keys(requests).length > 0 && { requests }),
+        ...size,
       },
     };
   } catch (error) {

@@ -9,7 +9,7 @@ import { noStepEnded } from "#machines/work/derive.ts";
 import { evaluateRequests } from "#workflows/compile/resources.ts";
 import { type BatchWork, chainOf } from "#workflows/plan.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
-import { isIsolatedOn, ownWorkspace, workspaceNameOf } from "./workspace.ts";
+import { getsOwnPod, ownWorkspace, workspaceNameOf } from "./workspace.ts";
 
 type ResourcesResult =
   | { readonly ok: true; readonly resources?: RunSpec["resources"] }
@@ -24,7 +24,7 @@ export function stepResources(context: JobContext, runtimeName: string): Resourc
   const runtime = context.runtimeOf(runtimeName);
   const workspace = ownWorkspace(context);
   const { savedFiles, steps = [] } = context.jobStatus;
-  if (workspace ? hasIsolatedPod(workspace) : savedFiles === undefined && isIsolatedOn(context, runtimeName))
+  if (workspace ? hasIsolatedPod(workspace) : savedFiles === undefined && getsOwnPod(context, runtimeName))
     return toResult({}, limitsFor(declaredRequests.requests, plan?.limits, runtime));
 
   // New defaults might never fit on the Pod that a job already has.

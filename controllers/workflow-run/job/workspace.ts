@@ -15,6 +15,7 @@ import { chainOf, type JobContainer } from "#workflows/plan.ts";
 import { memberOf } from "#workflows/values/values.ts";
 import { type Found, ifOwned } from "../run/context.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
+import { needsOwnTmp } from "./tmp.ts";
 
 /** Returns the name of the job's Runtime. */
 export function runtimeNameOf(context: JobContext): EvaluationResult {
@@ -34,6 +35,10 @@ export function isIsolatedOn({ job, runtimeOf }: JobContext, runtime: string): b
   const isolation = chainOf(job)?.isolation;
   return isolation === undefined ? runtimeOf(runtime)?.spec.isolatedPods?.defaultForJobs === true : isolation === "Pod";
 }
+
+/** Whether a new workspace of the job gets an isolated Pod, for any reason. */
+export const getsOwnPod = (context: JobContext, runtime: string): boolean =>
+  isIsolatedOn(context, runtime) || needsOwnTmp(context, runtime);
 
 /** Returns the job's current workspace, if it exists. */
 export function ownWorkspace(context: JobContext): PersistentWorkspace | undefined {

@@ -9,7 +9,8 @@ import { literalValues } from "#workflows/values/literal-values.ts";
 import { untrustedText } from "#workflows/webhooks/untrusted-text.ts";
 import { jobValuesOf } from "../job/context.ts";
 import { stepResources } from "../job/resources.ts";
-import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";
+import { protectsTmp } from "../job/tmp.ts";
+import { containerOf, getsOwnPod, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";
 import { inputSources } from "../run/input-sources.ts";
 import type { StepContext } from "./context.ts";
 import { handoffSecondsOf } from "./handoff.ts";
@@ -66,6 +67,7 @@ export function buildRun(context: StepContext): ChildRunResult {
     resources: resolvedResources.resources,
     identity: chainOf(job)?.identity,
     maskedKeys: job.maskedKeys,
+    deniesTmp: protectsTmp(context, runtime.value) && !getsOwnPod(context, runtime.value),
     sequence,
     queueTime: sequence === 0 ? queueTimeOf(context) : undefined,
     handoffSeconds: handoffSecondsOf(context),

@@ -3,6 +3,7 @@ import { posix } from "node:path";
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import { retentionDirectory } from "#api/artifacts/retention.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { annotations } from "#api/labels.ts";
 import { limitAmounts } from "#api/runs/limits.ts";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
@@ -52,6 +53,7 @@ export function executeRequest(
     ...(script === undefined ? {} : { script }),
     args: run.spec.mode?.task?.args ?? [],
     allowedPaths: ownPaths,
+    ...(run.metadata.annotations?.[annotations.denyTmp] === "true" && { deniesTmp: true }),
     limits: {
       ...limitAmounts(run.spec.resources?.limits),
       directories: run.spec.isolation === "Pod" ? [deps.files.realRoot] : ownPaths,

@@ -1,11 +1,13 @@
 /** Adds hints and warnings to the log of a task that has exited. */
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
+import { annotations } from "#api/labels.ts";
 import { hintPrefix, machineWarningPrefix } from "#api/logs/advice.ts";
 import type { ExecutionExit } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { missingGitDataAdvice } from "#runtime/source/missing-git-data.ts";
 import { parseTime } from "#util/time.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import { deniedTmpAdvice } from "./denied-tmp.ts";
 
 const maxNamedPackages = 5;
 
@@ -18,8 +20,12 @@ export async function adviseOnExit(
   const warning = await machineWarning(context, attempt);
   if (warning !== undefined) await log.system(warning);
 
-  const hint = exitCode === 0 ? undefined : await gitHint(context, attempt, log);
+  const hint = exitCode === 0 ? undefined : (tmpHint(attempt, log) ?? (await gitHint(context, attempt, log)));
   if (hint !== undefined) await log.system(hintPrefix + hint);
+}
+
+function tmpHint({ run }: Attempt, log: RunLog): string | undefined {
+  return run.metadata.annotations?.[annotations.denyTmp] === "true" ? deniedTmpAdvice(log.recentOutput()) : undefined;
 }
 
 async function gitHint({ deps }: AttemptContext, { run, layout }: Attempt, log: RunLog): Promise<string | undefined> {

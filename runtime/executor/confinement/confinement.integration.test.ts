@@ -1,6 +1,15 @@
 import { randomUUID } from "node:crypto";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { constants, tmpdir } from "node:os";
+import {
+  mkdirSync,
+  mkdtempDisposableSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { constants } from "node:os";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type ConfinementMode, landlockAbis } from "#api/runtimes/confinement.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
@@ -13,7 +22,8 @@ import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 import { systemClock } from "#system/clock.ts";
 
 async function startPod(mode: ConfinementMode, below: readonly string[] = []) {
-  const root = mkdtempSync(`${tmpdir()}/confinement-`);
+  // As in a Pod, the volumes are not below /tmp.
+  const root = mkdtempSync("/var/tmp/confinement-");
   for (const name of ["workspace", "socket", "volume"]) mkdirSync(`${root}/${name}`);
   symlinkSync("workspace", `${root}/link`);
   const socket = `${root}/socket/s`;
@@ -73,6 +83,20 @@ describe.runIf(landlockAbi >= landlockAbis.files)("a confined program", () => {
     expect(pod.health).toMatchObject({ healthy: true, confinement: { abi: landlockAbi, problem: "" } });
   });
   afterAll(() => pod.stop());
+
+  test("cannot use files in /tmp if the request denies it, but can use directories, links and sockets", async () => {
+    using shared = mkdtempDisposableSync("/tmp/confinement-");
+    const other = pod.createRun();
+    expect(await other.exec(`echo other > ${shared.path}/orders`)).toMatchObject({ exitCode: 0 });
+
+    const { exec } = pod.createRun({ deniesTmp: true });
+    for (const command of ["cat orders", "echo mine > orders", "touch new", 'touch "$OLDPWD/a"; mv "$OLDPWD/a" .'])
+      expect(await exec(`cd ${shared.path}; ${command}`), command).toMatchObject(denied);
+
+    const bind = `python3 -c 'import os, socket; socket.socket(socket.AF_UNIX).bind("a"); os.rename("a", "b")'`;
+    const allowed = `cd ${shared.path}; mkdir d; ln -s "$OLDPWD" d/link; touch d/link/file; ${bind}; rm -r d b`;
+    expect(await exec(allowed)).toMatchObject({ exitCode: 0, output: "" });
+  });
 
   describe.each<[string, Partial<ExecuteRequest>]>([
     ["in a session", {}],

@@ -1,7 +1,7 @@
 /** Decides which programs share a Landlock domain, and for how long. */
 import { type ExecuteRequest, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import type { Domain, Landlock } from "./landlock.ts";
-import { type SharedPaths, withDirectories } from "./paths.ts";
+import { mountsInTmp, type OpenPath, type SharedPaths, withDirectories } from "./paths.ts";
 
 interface AttemptDomain {
   readonly attempt: string;
@@ -12,6 +12,7 @@ interface AttemptDomain {
 export class Domains {
   readonly #landlock: Landlock;
   readonly #shared: SharedPaths;
+  readonly #mountsInTmp = mountsInTmp();
   readonly #attempts = new Map<string, AttemptDomain>();
   /** These domains restrict only signals, so that a step can stop a server that an earlier step of its job started. */
   readonly #owners = new Map<string, Domain>();
@@ -30,17 +31,21 @@ export class Domains {
     backgroundOwner: owner,
     allowedPaths = [],
     readOnlyPaths = [],
+    deniesTmp = false,
   }: ExecuteRequest): Domain {
     const attempt = executionKey({ runUid, attempt: number });
-    const key = [attempt, ...allowedPaths, "", ...readOnlyPaths].join("\0");
+    const key = [attempt, deniesTmp, ...allowedPaths, "", ...readOnlyPaths].join("\0");
     const known = this.#attempts.get(key);
     if (known !== undefined) return known.domain;
 
     const parent = owner === undefined ? undefined : this.#ownerDomain(owner);
-    const domain = withDirectories(allowedPaths, (ownPaths) =>
+    const shared = this.#shared
+      .current()
+      .map((entry): OpenPath => (deniesTmp && entry.path === "/tmp" ? { ...entry, access: "NoFiles" } : entry));
+    const domain = withDirectories([...allowedPaths, ...(deniesTmp ? this.#mountsInTmp : [])], (ownPaths) =>
       withDirectories(readOnlyPaths, (opened) => {
-        const readOnly = opened.map((path) => ({ ...path, isReadOnly: true }));
-        return this.#landlock.createDomain([...this.#shared.current(), ...ownPaths, ...readOnly], parent);
+        const readOnly = opened.map((path): OpenPath => ({ ...path, access: "ReadOnly" }));
+        return this.#landlock.createDomain([...shared, ...ownPaths, ...readOnly], parent);
       }),
     );
     this.#attempts.set(key, { attempt, owner, domain });

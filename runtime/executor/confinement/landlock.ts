@@ -39,7 +39,13 @@ const readAccess = 0x5n;
  * REMOVE_*, MAKE_* and REFER. READ_DIR is not restricted: a rule covers a whole tree, so `ls /` would have to fail too.
  */
 const entryAccess = 0x3ff0n;
+/**
+ * REMOVE_*, MAKE_DIR, MAKE_SOCK and MAKE_SYM. For example, Mockito attaches to its JVM through a socket that is always
+ * in /tmp.
+ */
+const noFilesAccess = 0x12b0n;
 const truncateAccess = 0x4000n;
+const partialAccess = { ReadOnly: readAccess, NoFiles: noFilesAccess };
 
 const unavailable: Readonly<Record<string, string>> = {
   ENOSYS: "the kernel or the sandbox does not have Landlock",
@@ -81,9 +87,9 @@ export async function loadLandlock(): Promise<Landlock> {
     attributes.set([allAccess, 0n, scope]);
     const ruleset = checked(createRuleset(SYS_create_ruleset, attributes, attributes.byteLength, 0));
     try {
-      for (const { fd, isDirectory, isReadOnly } of allowed) {
+      for (const { fd, isDirectory, access } of allowed) {
         const fullAccess = isDirectory ? allAccess : fileAccess;
-        rule[0] = isReadOnly ? readAccess : fullAccess;
+        rule[0] = access === undefined ? fullAccess : partialAccess[access];
         rule[1] = BigInt(fd);
         checked(addRule(SYS_add_rule, ruleset, RULE_PATH_BENEATH, rule, 0));
       }

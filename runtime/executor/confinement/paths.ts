@@ -1,12 +1,14 @@
 /** Adapter: opens the paths to which Landlock rules refer. */
-import { closeSync, constants, fstatSync, openSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { tryOrUndefined } from "#util/fallback.ts";
 
 export interface OpenPath {
+  readonly path: string;
   readonly fd: number;
   readonly isDirectory: boolean;
-  readonly isReadOnly?: boolean;
+  /** Defaults to full access. `NoFiles` allows only directories, links and sockets. */
+  readonly access?: "ReadOnly" | "NoFiles";
 }
 
 const O_PATH = 0o10000000;
@@ -22,13 +24,21 @@ export function withDirectories<T>(paths: readonly string[], use: (opened: reado
       const fd = tryOrUndefined(() => open(path, constants.O_DIRECTORY));
       if (fd === undefined) throw new Error(`could not open the Run's directory ${path}`);
 
-      opened.push({ fd, isDirectory: true });
+      opened.push({ path, fd, isDirectory: true });
     }
 
     return use(opened);
   } finally {
     for (const { fd } of opened) closeSync(fd);
   }
+}
+
+/** Returns the directories that are mounted below /tmp, such as the volumes of the Pod template. */
+export function mountsInTmp(): string[] {
+  const mountPoints = readFileSync("/proc/self/mountinfo", "utf8")
+    .split("\n")
+    .map((line) => line.split(" ")[4] ?? "");
+  return mountPoints.filter((path) => path.startsWith("/tmp/") && tryOrUndefined(() => statSync(path).isDirectory()));
 }
 
 const ancestorsOf = (path: string): string[] => (path === "/" ? [] : [dirname(path), ...ancestorsOf(dirname(path))]);
@@ -60,7 +70,7 @@ export class SharedPaths {
       if (entry.isSymbolicLink() || this.#excluded.includes(path) || this.#ancestors.includes(path)) continue;
 
       const fd = tryOrUndefined(() => open(path)); // it was just removed
-      if (fd !== undefined) this.#opened.push({ fd, isDirectory: fstatSync(fd).isDirectory() });
+      if (fd !== undefined) this.#opened.push({ path, fd, isDirectory: fstatSync(fd).isDirectory() });
     }
 
     this.#version = version;

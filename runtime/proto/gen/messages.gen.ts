@@ -40,6 +40,7 @@ export interface ExecuteRequest {
   readonly allowedPaths: readonly string[];
   readonly limits?: Limits | undefined;
   readonly readOnlyPaths: readonly string[];
+  readonly deniesTmp: boolean;
 }
 
 export interface Limits {

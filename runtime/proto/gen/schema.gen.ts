@@ -23,6 +23,7 @@ export const schema: Schema = {
       {"number":17,"name":"allowedPaths","type":"string","repeated":true},
       {"number":20,"name":"limits","type":"message","of":"Limits"},
       {"number":21,"name":"readOnlyPaths","type":"string","repeated":true},
+      {"number":22,"name":"deniesTmp","type":"bool"},
     ],
     Limits: [
       {"number":1,"name":"memory","type":"int64"},

@@ -273,7 +273,7 @@ spec:
                           - type: integer
                           - type: string
                 confinement:
-                  description: Whether Landlock keeps the Runs of a shared Pod from reading or deleting each other's files. On a node without Landlock, a Pod executes Runs unconfined with `BestEffort`, and does not become ready with `Required`. A change replaces the Pods. After a change to `Required`, new Runs wait for new Pods, unless their workspace is on an old Pod. Defaults to `Disabled`.
+                  description: Whether Landlock keeps the Runs of a shared Pod from reading or deleting each other's files. On a node without Landlock, a Pod executes Runs unconfined with `BestEffort`, and does not become ready with `Required`. A change replaces the Pods. After a change to `Required`, new Runs wait for new Pods, unless their workspace is on an old Pod. Defaults to `BestEffort`.
                   type: string
                   enum:
                     - Disabled
