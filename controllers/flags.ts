@@ -1,4 +1,5 @@
 import { installationFlag } from "#agent-link/flags.ts";
+import type { NetworkPolicyPeer } from "#kube/builtin.ts";
 import {
   type ComponentFlags,
   choiceFlag,
@@ -11,6 +12,7 @@ import {
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersFlag } from "#stores/previous-clusters.ts";
 import { parseDuration } from "#util/duration.ts";
+import { isObject } from "#util/json.ts";
 import type { ArchiveSettings } from "./archive/controller.ts";
 import type { RetentionSettings } from "./retention/plan.ts";
 import type { ClusterSettings } from "./runtime-pool/index.ts";
@@ -52,6 +54,7 @@ export function parseFlags(
     "installation",
     "agent-role",
     "agent-resources",
+    "agent-metrics-from",
     "workspace-ttl",
     "artifact-sweep-interval",
     "previous-clusters",
@@ -97,6 +100,7 @@ export function parseFlags(
         ...installationFlag(component, values.installation),
         agentRole: neededFlag(component, "agent-role", values["agent-role"]),
         agentResources: resources("agent-resources", values["agent-resources"]),
+        ...(values["agent-metrics-from"] && { metricsFrom: peers("agent-metrics-from", values["agent-metrics-from"]) }),
         ...(isSet("istio") && { hasIstio: true }),
         ...(isSet("host-network-callers") && { hasHostNetworkCallers: true }),
       },
@@ -146,6 +150,20 @@ function resources(name: string, text: string | undefined): ClusterSettings["age
   throw new UsageError(
     component,
     `--${name}=${text} is not a valid core/v1 ResourceRequirements object; use JSON such as ${example}`,
+  );
+}
+
+function peers(name: string, text: string): NetworkPolicyPeer[] {
+  try {
+    const value: unknown = JSON.parse(text);
+    if (Array.isArray(value) && value.every(isObject)) return value;
+  } catch {
+    // Reported below.
+  }
+
+  throw new UsageError(
+    component,
+    `--${name}=${text} is not a list of NetworkPolicyPeers; use JSON such as [{"namespaceSelector":{}}]`,
   );
 }
 

@@ -76,6 +76,7 @@ export type PersistentVolumeClaim = Kind<k8s.V1PersistentVolumeClaim, { spec: Wi
 export type ControllerRevision = Kind<k8s.V1ControllerRevision, { data?: Open; revision: number }>;
 export type RoleBinding = Kind<k8s.V1RoleBinding>;
 export type Service = Kind<k8s.V1Service, { spec: Wire<k8s.V1ServiceSpec> }>;
+export type NetworkPolicyPeer = Wire<k8s.V1NetworkPolicyPeer>;
 export type NetworkPolicy = Kind<
   k8s.V1NetworkPolicy,
   { spec: Model<k8s.V1NetworkPolicySpec, { podSelector: LabelSelector }> }

@@ -81,6 +81,18 @@ scheduler: &component # Number of replicas.
   topologySpreadConstraints: []
   # Name of the PriorityClass for the Pods.
   priorityClassName: ""
+  # Additional environment variables, as a list of core/v1 EnvVars. For a proxy or a private certificate authority, see
+  # docs/operations/managed-clusters.md#use-an-http-proxy.
+  env: []
+  # Additional volumes for the Pods.
+  volumes: []
+  # Additional volume mounts for the container.
+  volumeMounts: []
+  # Fields that replace the same fields of the Pods' security context. By default, the Pods run as user and group 65532. To remove
+  # a default, set the field to `null`.
+  podSecurityContext: {}
+  # Fields that replace the same fields of the container's security context, which meets the `restricted` Pod Security Standard.
+  securityContext: {}
 
 # The controller reconciles Runtimes, workspaces and workflows. One replica is the leader, and the others are on standby.
 controller:
@@ -354,7 +366,8 @@ networkPolicies:
   # example, `[{ ipBlock: { cidr: 10.0.0.10/32 } }]`. If empty, all sources are allowed, because a Pod selector cannot match the
   # API server.
   apiServerFrom: []
-  # Sources that may scrape metrics, as a list of NetworkPolicyPeers. The default allows every Pod in the cluster.
+  # Sources that may scrape metrics, as a list of NetworkPolicyPeers. The default allows every Pod in the cluster. With
+  # `metrics.podMonitor.enabled`, these sources can also scrape the agents.
   metricsFrom:
     - namespaceSelector: {}
 
@@ -378,7 +391,7 @@ metrics:
     enabled: false
     # Additional labels for the ConfigMap. The default is the label that Grafana's sidecar looks for.
     labels: { grafana_dashboard: "1" }
-  # Scraping of metrics.
+  # Scraping of the components' metrics.
   serviceMonitor:
     # Creates a ServiceMonitor for each component. Requires the CRDs of the Prometheus Operator.
     enabled: false
@@ -387,4 +400,15 @@ metrics:
     # Timeout for each scrape.
     scrapeTimeout: 10s
     # Additional labels for the ServiceMonitors.
+    labels: {}
+  # Scraping of the agents' metrics.
+  podMonitor:
+    # Creates a PodMonitor for the agents in all namespaces, and lets `networkPolicies.metricsFrom` reach their metrics port.
+    # Requires the CRDs of the Prometheus Operator.
+    enabled: false
+    # How often Prometheus scrapes the metrics.
+    interval: 30s
+    # Timeout for each scrape.
+    scrapeTimeout: 10s
+    # Additional labels for the PodMonitor.
     labels: {}

@@ -2,7 +2,14 @@ import { afterEach, expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
-import { clusterRoles, networkPolicies, podDisruptionBudgets, roleBindings, serviceAccounts } from "#kube/builtin.ts";
+import {
+  clusterRoles,
+  type NetworkPolicyPeer,
+  networkPolicies,
+  podDisruptionBudgets,
+  roleBindings,
+  serviceAccounts,
+} from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
@@ -66,6 +73,25 @@ async function arrange(before: (client: ReturnType<typeof createClient>) => Prom
 
 const ref = { name: "runtime-bash", namespace: "n" };
 const writes = (api: FakeApi) => api.requests.filter(({ method }) => method !== "GET").length;
+
+test("the scrapers of agents follow the controller's setting, also when a selector loses a field", async () => {
+  const { client, clock, runtime } = await arrange();
+  const installation = { namespace: "platform", name: "kruntimes" };
+  const deps = { client, clock, random: seededRandom(1), logger: silentLogger };
+  async function scraperRules(metricsFrom: NetworkPolicyPeer[]): Promise<unknown> {
+    const keeper = createIdentityKeeper(deps, { agentRole: "kruntimes-agent", installation, metricsFrom }, () => {});
+    using running = new DisposableStack();
+    keeper.start(running.adopt(new AbortController(), (controller) => controller.abort()).signal);
+    await clock.elapse(100);
+    await keeper.ensure(runtime, lifetime.signal);
+    return (await client.of(networkPolicies).get(ref)).spec.ingress?.slice(1);
+  }
+
+  const ports = [{ port: 10843, protocol: "TCP" }];
+  for (const from of [[{ namespaceSelector: { matchLabels: { team: "a" } } }], [{ namespaceSelector: {} }]])
+    expect(await scraperRules(from)).toEqual([{ ports, from }]);
+  expect(await scraperRules([])).toEqual([]);
+});
 
 test("an agent gets a dedicated identity, its role in the namespace, and no allowed callers", async () => {
   const { client, runtime, role, ensure } = await arrange();

@@ -1,6 +1,7 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { type KubeObject, keyOf, type New, objectKey } from "#api/meta.ts";
+import { listOf, objectOf } from "#api/validation/pod-template.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { type ControllerDeps, controllerOf } from "#controllers/informers.ts";
 import { clusterRoles, networkPolicies, podDisruptionBudgets, roleBindings, serviceAccounts } from "#kube/builtin.ts";
@@ -9,6 +10,7 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isAlreadyExists, StatusError } from "#kube/transport.ts";
+import { jsonEqual } from "#util/json.ts";
 import {
   disruptionBudgetOf,
   heldBy,
@@ -43,7 +45,10 @@ export interface IdentityKeeper {
 /** @param wake called with a Runtime's key when one of its objects is changed or deleted */
 export function createIdentityKeeper(
   deps: ControllerDeps,
-  { agentRole, ...callers }: Pick<ClusterSettings, "agentRole" | "installation" | "hasHostNetworkCallers">,
+  {
+    agentRole,
+    ...callers
+  }: Pick<ClusterSettings, "agentRole" | "installation" | "hasHostNetworkCallers" | "metricsFrom">,
   wake: (runtime: string) => void,
 ): IdentityKeeper {
   const roles = createInformer(deps.client, clusterRoles, { ...deps, fieldSelector: `metadata.name=${agentRole}` });
@@ -148,7 +153,8 @@ function createPart<T extends KubeObject>(
     if (!belongsTo(runtime, live)) return collision(object);
 
     const stale = staleAnnotations(live, object);
-    if (contains(live, object) && Object.keys(stale).length === 0) return undefined;
+    if (contains(live, object) && jsonEqual(peersOf(live), peersOf(object)) && Object.keys(stale).length === 0)
+      return undefined;
     if (isReplaced(live, object)) {
       await remove(live, "it differs from what the Runtime needs, and must be created again");
       informer.noteWrite(await api.create(object));
@@ -206,6 +212,10 @@ function createPart<T extends KubeObject>(
 const eksctlAdvice =
   ". If eksctl created the ServiceAccount, first copy its annotation eks.amazonaws.com/role-arn to spec.serviceAccount.annotations." +
   " Then delete the ServiceAccount with kubectl. In future, use eksctl create iamserviceaccount --role-only";
+
+/** The peers of a NetworkPolicy must match exactly, because an additional field changes what they select. */
+const peersOf = (object: object): unknown[] =>
+  listOf(objectOf(objectOf(object).spec).ingress).map((rule) => listOf(objectOf(rule).from));
 
 /** The role of a binding is immutable. */
 const isReplaced = (live: object, wanted: object): boolean =>

@@ -86,13 +86,20 @@ export function roleBindingOf(runtime: Runtime, clusterRole: string): New<RoleBi
 /**
  * Allows only the run-extension-api and the gateway to call a Pod of a pool, on one port. Work arrives through the API
  * server, and logs are read by the kubelet, which NetworkPolicies do not restrict. Policies are additive, so an
- * operator can add another policy to allow a scraper or traffic to a container in the template.
+ * operator can add another policy to allow traffic to a container in the template. Scrapers get only the probe port.
  */
 export function networkPolicyOf(
   runtime: Runtime,
-  { installation, hasHostNetworkCallers }: Pick<ClusterSettings, "installation" | "hasHostNetworkCallers">,
+  {
+    installation,
+    hasHostNetworkCallers,
+    metricsFrom = [],
+  }: Pick<ClusterSettings, "installation" | "hasHostNetworkCallers" | "metricsFrom">,
 ): New<NetworkPolicy> {
   const ports = [{ port: podPorts.services, protocol: "TCP" }];
+  // An empty `from` would allow all sources.
+  const scrapers =
+    metricsFrom.length > 0 ? [{ ports: [{ port: podPorts.agent, protocol: "TCP" }], from: [...metricsFrom] }] : [];
   return {
     metadata: metadataOf(runtime),
     spec: {
@@ -100,7 +107,7 @@ export function networkPolicyOf(
       policyTypes: ["Ingress"],
       // No portable rule matches the host network. The port still requires mutual TLS.
       ...(installation && {
-        ingress: [{ ports, ...fromCallers(installation) }, ...(hasHostNetworkCallers ? [{ ports }] : [])],
+        ingress: [{ ports, ...fromCallers(installation) }, ...(hasHostNetworkCallers ? [{ ports }] : []), ...scrapers],
       }),
     },
   };

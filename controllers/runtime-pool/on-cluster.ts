@@ -1,7 +1,7 @@
 import type { Installation } from "#agent-link/port.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { podPaths, podPorts, podVolumes, tokenDirectory } from "#api/runtimes/pod-layout.ts";
-import type { Container, Volume } from "#kube/builtin.ts";
+import type { Container, NetworkPolicyPeer, Volume } from "#kube/builtin.ts";
 
 /**
  * The settings that only Pods on a real cluster need. On a local cluster, a Pod is a group of processes with no image,
@@ -18,6 +18,8 @@ export interface ClusterSettings {
   readonly installation?: Installation;
   /** Whether the run-extension-api uses the host network, where no Pod selector matches it. */
   readonly hasHostNetworkCallers?: boolean;
+  /** The NetworkPolicyPeers that may scrape the metrics of agents. */
+  readonly metricsFrom?: readonly NetworkPolicyPeer[];
   /** Whether Istio may add a sidecar to the Pods. */
   readonly hasIstio?: boolean;
   /** The resources of the agent. */

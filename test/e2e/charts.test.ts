@@ -69,6 +69,11 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
         affinity: { nodeAffinity: {} },
         topologySpreadConstraints: [{ maxSkew: 2, topologyKey: "rack", whenUnsatisfiable: "DoNotSchedule" }],
         priorityClassName: "system-cluster-critical",
+        env: [{ name: "NODE_EXTRA_CA_CERTS", value: "/mnt/ca/ca.crt" }],
+        volumes: [{ name: "ca", configMap: { name: "ca-bundle" } }],
+        volumeMounts: [{ name: "ca", mountPath: "/mnt/ca" }],
+        podSecurityContext: { runAsUser: 1000, fsGroup: null },
+        securityContext: { readOnlyRootFilesystem: false },
       },
       controller: { jobWorkspaceTTL: "30m" },
       archive: { secretName: "database", clusterRetention: "24h", retention: "2160h" },
@@ -105,7 +110,10 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
       rbac: { aggregateToDefaultRoles: false },
       podDisruptionBudgets: { enabled: false },
       networkPolicies: { metricsFrom: [], apiServerFrom: [{ ipBlock: { cidr: "10.0.0.10/32" } }] },
-      metrics: { serviceMonitor: { enabled: true, labels: { release: "prometheus" } } },
+      metrics: {
+        serviceMonitor: { enabled: true, labels: { release: "prometheus" } },
+        podMonitor: { enabled: true, labels: { release: "prometheus" } },
+      },
     },
   },
   runtimes: { chart: "kruntimes-runtimes", values: { artifacts: { included: { existingSecret: "mine" } } } },
@@ -231,6 +239,19 @@ test("CRDs and policies are rendered in full, with the release's names filled in
 
     expect(object.metadata.annotations["helm.sh/resource-policy"]).toBe("keep");
   }
+});
+
+test("the agents' scrapers are those of the components, and need the PodMonitor", async () => {
+  const metricsFrom = [{ podSelector: {} }, { namespaceSelector: {} }, { ipBlock: { cidr: "10.0.0.0/8" } }];
+  const renderWith = async (enabled: boolean) =>
+    (await render("kruntimes", { networkPolicies: { metricsFrom }, metrics: { podMonitor: { enabled } } })).stdout;
+
+  const flag = /"--agent-metrics-from=.*"/.exec(await renderWith(true))?.[0] ?? "";
+  expect(JSON.parse(JSON.parse(flag).split("=")[1])).toEqual([
+    { podSelector: {}, namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "platform" } } },
+    ...metricsFrom.slice(1),
+  ]);
+  expect(await renderWith(false)).not.toMatch(/agent-metrics-from|PodMonitor/);
 });
 
 test("the longest possible release name produces valid Service names", async () => {

@@ -19,8 +19,8 @@ if it differs from the component's name), ports, volumes, volumeMounts (lists), 
 {{- $annotations = merge $annotations (dict "traffic.sidecar.istio.io/excludeOutboundPorts" "10845") -}}
 {{- end -}}
 {{- end -}}
-{{- $volumes := .volumes | default list -}}
-{{- $mounts := .volumeMounts | default list -}}
+{{- $volumes := concat (.volumes | default list) ($values.volumes | default list) -}}
+{{- $mounts := concat (.volumeMounts | default list) ($values.volumeMounts | default list) -}}
 {{- $usesArchive := and (.root.Values.archive).secretName (has .component (list "controller" "run-extension-api")) -}}
 {{- if $usesArchive -}}
 {{- /* Optional, so that a missing Secret stops only the archive. */ -}}
@@ -74,11 +74,8 @@ spec:
         {{- end }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+        {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "seccompProfile" (dict "type" "RuntimeDefault") }}
+        {{- include "kruntimes.withOverrides" (list $podDefaults $values.podSecurityContext) | nindent 8 }}
       terminationGracePeriodSeconds: 30
       containers:
         - name: {{ .component }}
@@ -98,6 +95,9 @@ spec:
             - { name: POD_UID, valueFrom: { fieldRef: { fieldPath: metadata.uid } } }
             {{- if $usesArchive }}
             - { name: KRUNTIMES_ARCHIVE_URL_FILE, value: /archive/{{ .root.Values.archive.secretKey | default "uri" }} }
+            {{- end }}
+            {{- with $values.env }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
             - { name: http, containerPort: {{ $network.metricsPort }} }
@@ -119,9 +119,8 @@ spec:
               {{- toYaml . | nindent 14 }}
           {{- end }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+            {{- $defaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+            {{- include "kruntimes.withOverrides" (list $defaults $values.securityContext) | nindent 12 }}
           resources:
             {{- toYaml $values.resources | nindent 12 }}
           {{- with $mounts }}
@@ -144,6 +143,19 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- include "kruntimes.spread" (dict "selector" (include "kruntimes.selector" . | fromYaml) "values" $values) | nindent 6 }}
+{{- end -}}
+
+{{/*
+Takes a list of defaults and overrides, and renders them as one object. An override of null removes the field.
+The defaults are not in values.yaml, because `helm upgrade --reuse-values` would omit them.
+*/}}
+{{- define "kruntimes.withOverrides" -}}
+{{- $fields := first . -}}
+{{- range $name, $value := last . -}}
+{{- $_ := set $fields $name $value -}}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $fields $name }}{{ end -}}
+{{- end -}}
+{{- toYaml $fields -}}
 {{- end -}}
 
 {{/*

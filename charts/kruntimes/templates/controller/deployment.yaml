@@ -41,6 +41,15 @@
 {{- if (.Values.runExtensionAPI.hostNetwork).enabled }}
 {{- $args = append $args "--host-network-callers=true" }}
 {{- end }}
+{{- if (.Values.metrics.podMonitor).enabled }}
+{{- /* The policies are in the Runtimes' namespaces, where a Pod selector alone would select other Pods than it does here. */}}
+{{- $here := dict "matchLabels" (dict "kubernetes.io/metadata.name" .Release.Namespace) }}
+{{- $peers := list }}
+{{- range .Values.networkPolicies.metricsFrom }}
+{{- $peers = append $peers (or (hasKey . "ipBlock") (hasKey . "namespaceSelector") | ternary . (set (deepCopy .) "namespaceSelector" $here)) }}
+{{- end }}
+{{- $args = append $args (printf "--agent-metrics-from=%s" (toJson $peers)) }}
+{{- end }}
 {{- if (.Values.istio).enabled }}
 {{- $args = append $args "--istio=true" }}
 {{- end }}
