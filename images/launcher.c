@@ -173,7 +173,8 @@ int main(int count, char **arguments) {
   command[next++] = joined(here, "/node");
   for (size_t i = 0; i < option_count; i++) command[next++] = (char *)options[i];
   // The agent needs the larger heap that the entry point of the image gives it.
-  if (count > 1 && strcmp(arguments[1], "agent") == 0) command[next++] = "--max-semi-space-size=16";
+  int is_agent = count > 1 && strcmp(arguments[1], "agent") == 0;
+  if (is_agent) command[next++] = "--max-semi-space-size=16";
   command[next++] = joined(here, is_step ? "/app/github-step/main.cjs" : "/app/kruntimes.cjs");
   for (int i = 1; i < count; i++) command[next++] = arguments[i];
   int is_inject = count == 3 && strcmp(arguments[1], "inject") == 0 && strncmp(arguments[2], "--target=", 9) == 0;
@@ -183,7 +184,8 @@ int main(int count, char **arguments) {
     command[next++] = "--part=rest"; // Node retries until the copy succeeds
   }
 
-  set_aside();
+  // The agent runs in the kruntimes image, where NODE_EXTRA_CA_CERTS is meant for it.
+  if (!is_agent) set_aside();
   execv(command[0], command);
   fail(command[0]);
 }

@@ -24,6 +24,7 @@ integration openssh-client has ssh
 integration pgbouncer has pgbouncer
 integration postgresql ls /usr/lib/postgresql/*/bin/initdb
 integration python3-pip python3 -m pip --version
+integration squid has squid
 e2e buildah has buildah
 e2e conntrack has conntrack
 e2e containerd has containerd
@@ -35,9 +36,12 @@ e2e openssh-server has sshd
 e2e runc has runc
 extended docker-registry has docker-registry
 extended fish has fish
+extended gcc has gcc
+extended libc6-dev ls /usr/include/errno.h
 extended ipset has ipset
 extended prometheus has prometheus
 extended prometheus-alertmanager has prometheus-alertmanager
+extended wget has wget
 extended zsh has zsh'
 
 has() { command -v "$1" >/dev/null; }

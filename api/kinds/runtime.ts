@@ -3,8 +3,10 @@ import type { Resource } from "../meta.ts";
 import {
   AtomicList,
   Conditions,
+  DataKey,
   Duration,
   Enum,
+  ListMap,
   MapOf,
   ObjectName,
   ObservedGeneration,
@@ -298,6 +300,74 @@ const DisruptionBudget = Type.Object(
   { description: "Settings of the PodDisruptionBudget `runtime-NAME`, which blocks the eviction of busy Pods." },
 );
 
+/**
+ * The author of a Runtime must not obtain the agent's token. Many other variables would reveal it, such as
+ * NODE_OPTIONS, KUBERNETES_SERVICE_HOST and AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE.
+ */
+const agentVariables = [
+  "HTTPS_PROXY",
+  "HTTP_PROXY",
+  "NO_PROXY",
+  "https_proxy",
+  "http_proxy",
+  "no_proxy",
+  "NODE_EXTRA_CA_CERTS",
+] as const;
+
+const AgentKeyRef = (kind: string) =>
+  Type.Optional(
+    Type.Object(
+      { name: ObjectName(`Name of the ${kind}.`), key: DataKey("Key to read.") },
+      { description: `Selects a key of a ${kind} in the Runtime's namespace.` },
+    ),
+  );
+
+const AgentVariable = Type.Object(
+  {
+    name: Enum(agentVariables, { description: "Name of the variable." }),
+    value: Type.Optional(Type.String({ description: "Value of the variable.", maxLength: 32768 })),
+    valueFrom: Type.Optional(
+      Type.Object(
+        { secretKeyRef: AgentKeyRef("Secret"), configMapKeyRef: AgentKeyRef("ConfigMap") },
+        {
+          description: "Reads the value when the agent starts. Use a Secret for a URL that contains a password.",
+          "x-kubernetes-validations": [
+            {
+              rule: "has(self.secretKeyRef) != has(self.configMapKeyRef)",
+              message: "exactly one of secretKeyRef and configMapKeyRef must be set",
+            },
+          ],
+        },
+      ),
+    ),
+  },
+  {
+    "x-kubernetes-validations": [
+      { rule: "!(has(self.value) && has(self.valueFrom))", message: "value and valueFrom are mutually exclusive" },
+    ],
+  },
+);
+
+const AgentMount = Type.Object({
+  name: Type.String({
+    description: "Name of a `configMap`, `secret` or `projected` volume in the template.",
+    maxLength: 63,
+    pattern: patterns.label,
+  }),
+  // Anywhere else, a volume could replace the agent's programs or configuration.
+  mountPath: Type.String({
+    description: "Directory of the form `/mnt/NAME`.",
+    maxLength: 68,
+    pattern: patterns.agentMount,
+  }),
+  readOnly: Type.Optional(
+    Type.Boolean({
+      description: "The mount is always read-only, so this can only be true.",
+      "x-kubernetes-validations": [{ rule: "self", message: "the agent's mounts are always read-only" }],
+    }),
+  ),
+});
+
 const Agent = Type.Object(
   {
     resources: Type.Optional(
@@ -311,6 +381,19 @@ const Agent = Type.Object(
             "Resources of the agent. Each entry overrides the same entry of the Helm value `agent.resources`.",
         },
       ),
+    ),
+    env: Type.Optional(
+      ListMap(AgentVariable, ["name"], {
+        description:
+          "Proxy and certificate authorities (CAs) for Git sources and S3. `NODE_EXTRA_CA_CERTS` is the path of a PEM file in one of the `volumeMounts`. Other variables are not allowed, because they could reveal the agent's token.",
+        maxItems: agentVariables.length,
+      }),
+    ),
+    volumeMounts: Type.Optional(
+      ListMap(AgentMount, ["mountPath"], {
+        description: "Volumes of the template to mount in the agent.",
+        maxItems: 8,
+      }),
     ),
   },
   { description: "Settings of the kruntimes agent container, `runtimed`. A change replaces the Pods." },

@@ -42,6 +42,7 @@ import {
   runtimeSudo,
   runtimeVolumes,
 } from "./runtime.ts";
+import { runtimeAgent } from "./runtime-agent.ts";
 import { runtimeBucket } from "./runtime-bucket.ts";
 import { runtimeContainers } from "./runtime-containers.ts";
 import { runtimeIdentity, runtimeProgramAccount } from "./runtime-identity.ts";
@@ -70,6 +71,7 @@ const runtimeRules: readonly Rule<Runtime>[] = [
   runtimePod,
   runtimeVolumes,
   runtimeSudo,
+  runtimeAgent,
   runtimeIdentity,
   runtimeProgramAccount,
   runtimeServiceAccount,

@@ -35,6 +35,41 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
     ),
     rejected: [],
   },
+  "a proxy and a CA for the agent": {
+    object: runtime({
+      ...pod({ volumes: [{ name: "ca", configMap: { name: "ca" } }] }),
+      agent: {
+        env: [
+          { name: "HTTPS_PROXY", value: "http://proxy:3128" },
+          { name: "NODE_EXTRA_CA_CERTS", value: "/mnt/ca/ca.crt" },
+        ],
+        volumeMounts: [{ name: "ca", mountPath: "/mnt/ca" }],
+      },
+    }),
+    rejected: [],
+  },
+  "mounts of the agent that programs could write to": {
+    object: runtime({
+      ...pod({ volumes: [{ name: "shared", emptyDir: {} }] }),
+      agent: { volumeMounts: ["shared", "workspace"].map((name) => ({ name, mountPath: `/mnt/${name}` })) },
+    }),
+    rejected: ["spec.agent.volumeMounts[0].name", "spec.agent.volumeMounts[1].name"],
+  },
+  ...Object.fromEntries(
+    ["/workspace/ca.crt", "/mnt/ca/../../workspace/ca.crt", "/mnt/ca/$(NO_PROXY)"].map((value) => [
+      `a CA file of the agent at ${value}`,
+      {
+        object: runtime({
+          ...pod({ volumes: [{ name: "ca", configMap: { name: "ca" } }] }),
+          agent: {
+            env: [{ name: "NODE_EXTRA_CA_CERTS", value }],
+            volumeMounts: [{ name: "ca", mountPath: "/mnt/ca" }],
+          },
+        }),
+        rejected: ["spec.agent.env[0].value"],
+      },
+    ]),
+  ),
   "a role for the ServiceAccount": {
     object: runtime({ serviceAccount: { annotations: { "eks.amazonaws.com/role-arn": "arn", Note_1: "" } } }),
     rejected: [],

@@ -202,6 +202,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       // Node has four threads for file I/O, and a hung volume blocks one per transfer. More threads let other work
       // continue.
       { name: "UV_THREADPOOL_SIZE", value: "16" },
+      ...(runtime.spec.agent?.env ?? []),
     ],
     volumeMounts: [
       mount(podVolumes.workspace, podPaths.workspace),
@@ -210,6 +211,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       mount(podVolumes.logSpool, logSpool),
       ...referenceMounts.map((reference) => reference.mount),
       ...(cluster ? agentOnCluster.mounts : []),
+      ...(runtime.spec.agent?.volumeMounts ?? []).map(({ name, mountPath }) => mount(name, mountPath, true)),
     ],
     securityContext: hardened,
     ...(cluster && { ...agentOnCluster.fields, ...platformContainer(cluster, runtime.spec) }),

@@ -5,6 +5,7 @@ import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
+import { agentOptions, outboundProxy } from "#kube/outbound-proxy.ts";
 import type { Logger } from "#system/ports.ts";
 import { type SpanTree, spansOf } from "./spans.ts";
 
@@ -19,9 +20,11 @@ const maxQueueSize = 16_384;
  * @param url the OTLP/HTTP endpoint
  */
 export function traceWorkflows(informers: Informers, url: string, logger: Logger): { stop(): Promise<void> } {
+  const proxy = outboundProxy(url, process.env);
+  const exporter = new OTLPTraceExporter({ url, ...(proxy && { httpAgentOptions: agentOptions(proxy) }) });
   const provider = new TracerProvider({
     resource: resourceFromAttributes({ "service.name": "kruntimes" }),
-    spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter({ url }), maxQueueSize })],
+    spanProcessors: [new BatchSpanProcessor({ exporter, maxQueueSize })],
   });
   const tracer = provider.getTracer("kruntimes.io/controller");
   const isLost = (error: unknown) => logger.warn("could not export a trace", { error });

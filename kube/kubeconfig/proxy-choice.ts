@@ -22,7 +22,10 @@ export function proxyFor(
 }
 
 function parsed(value: string, source: string): URL {
-  if (!URL.canParse(value)) throw new Error(`${source} is not a URL: ${value}`);
+  // The value can contain a password, so the message does not repeat it.
+  if (!URL.canParse(value) || /%(?![\da-f]{2})|[/?#].*@/i.test(value.replace("://", ":"))) {
+    throw new Error(`${source} is not a URL; use http://HOST:PORT, and percent-encode a user name and password`);
+  }
 
   const url = new URL(value);
   if (!["http:", "https:", "socks5:", "socks5h:"].includes(url.protocol)) {

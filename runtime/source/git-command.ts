@@ -1,3 +1,4 @@
+import { outboundProxy } from "#kube/outbound-proxy.ts";
 import type { GitUrl } from "#runtime/source/git-url.ts";
 import type { GitCredentials } from "#runtime/source/port.ts";
 
@@ -8,9 +9,6 @@ import type { GitCredentials } from "#runtime/source/port.ts";
  */
 const inheritedVariables = [
   "PATH",
-  "http_proxy",
-  "https_proxy",
-  "HTTPS_PROXY",
   "all_proxy",
   "ALL_PROXY",
   "no_proxy",
@@ -25,6 +23,8 @@ export interface GitEnvironment {
   readonly home: string;
   readonly url: GitUrl;
   readonly credentials?: GitCredentials;
+  /** A file with all CAs that the agent trusts, if they include a private CA. */
+  readonly agentCaFile?: string;
 }
 
 /** Files in the private directory. */
@@ -50,7 +50,7 @@ export function secretFiles(credentials: GitCredentials | undefined): Readonly<R
  */
 export function gitEnvironment(
   agent: Readonly<Record<string, string | undefined>>,
-  { home, url, credentials }: GitEnvironment,
+  { home, url, credentials, agentCaFile }: GitEnvironment,
 ): Record<string, string> {
   const env: Record<string, string> = {};
   for (const name of inheritedVariables) {
@@ -58,8 +58,11 @@ export function gitEnvironment(
     if (value !== undefined) env[name] = value;
   }
 
+  const proxy = url.transport === "https" ? outboundProxy(`https://${url.host}`, agent) : undefined;
   return {
+    ...(agentCaFile && { GIT_SSL_CAINFO: agentCaFile, GIT_PROXY_SSL_CAINFO: agentCaFile }),
     ...env,
+    ...(proxy && { https_proxy: curlProxy(proxy) }),
     HOME: home,
     XDG_CONFIG_HOME: home,
     LC_ALL: "C",
@@ -73,6 +76,10 @@ export function gitEnvironment(
     ...(credentials?.transport === "https" && credentials.ca && { GIT_SSL_CAINFO: `${home}/${files.ca}` }),
   };
 }
+
+/** A URL omits port 80, but the default port of a proxy in curl is 1080. */
+const curlProxy = ({ href, protocol, port }: URL): string =>
+  protocol === "http:" && port === "" ? href.replace(/\/$/, ":80") : href;
 
 /** Options of every git command. */
 export function gitOptions({ url, credentials }: GitEnvironment): string[] {

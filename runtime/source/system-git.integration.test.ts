@@ -300,7 +300,7 @@ test("git receives only the environment variables that it needs", () => {
     { PATH: "/bin", TOKEN: "x", GIT_DIR: "/evil", HOME: "/root", https_proxy: "http://p" },
     { home: "/h", url: parseGitUrl("https://e.com/a") },
   );
-  expect(env).toMatchObject({ PATH: "/bin", HOME: "/h", https_proxy: "http://p", GIT_ALLOW_PROTOCOL: "https" });
+  expect(env).toMatchObject({ PATH: "/bin", HOME: "/h", https_proxy: "http://p:80", GIT_ALLOW_PROTOCOL: "https" });
   expect(env).not.toHaveProperty("TOKEN");
   expect(env).not.toHaveProperty("GIT_DIR");
 });

@@ -2,9 +2,11 @@
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { getCACertificates } from "node:tls";
 import { isCommitId } from "#api/sources/git.ts";
 import { isFilesError } from "#files/port.ts";
 import type { SystemFiles } from "#files/system-files.ts";
+import { ProxyError } from "#kube/outbound-proxy.ts";
 import { secretsOf } from "#runtime/source/credentials.ts";
 import { watchSize } from "#runtime/source/directory-size.ts";
 import {
@@ -97,14 +99,15 @@ async function fetchInto(
   });
   const checkout = join(home, "checkout");
   await mkdir(checkout);
-  const environment = await access(request, url, home);
+  const environment = await access(request, url, home, settings);
+  const env = variablesOf(settings, environment);
   const tooLarge = new AbortController();
   const combinedSignal = AbortSignal.any([tooLarge.signal, ...(signal ? [signal] : [])]);
   const git = async (args: readonly string[], timeoutMs: number, onOutput?: (chunk: Uint8Array) => void) =>
     await runGit({
       args: [...gitOptions(environment), ...args],
       cwd: checkout,
-      env: gitEnvironment(settings.environment, environment),
+      env,
       maxFileBytes: settings.maxBytes,
       timeoutMs,
       clock: settings.clock,
@@ -184,13 +187,25 @@ async function mapInstallErrors(work: () => Promise<void>): Promise<void> {
 }
 
 /** Writes git's credentials to a directory that only the agent can enter. */
-async function access(request: GitRequest, url: GitUrl, home: string): Promise<GitEnvironment> {
+async function access(request: GitRequest, url: GitUrl, home: string, settings: Settings): Promise<GitEnvironment> {
   const { credentials } = request;
   for (const [name, content] of Object.entries(secretFiles(credentials))) {
     await writeFile(join(home, name), content, { mode: 0o600 }); // ssh insists on a key that only its user can read
   }
 
-  return { home, url, ...(credentials && { credentials }) };
+  // Git has no setting that adds a CA to the public ones.
+  const agentCaFile = settings.environment.NODE_EXTRA_CA_CERTS && join(home, "agent-ca.crt");
+  if (agentCaFile) await writeFile(agentCaFile, getCACertificates().join("\n"));
+
+  return { home, url, ...(credentials && { credentials }), ...(agentCaFile && { agentCaFile }) };
+}
+
+function variablesOf(settings: Settings, environment: GitEnvironment): Record<string, string> {
+  try {
+    return gitEnvironment(settings.environment, environment);
+  } catch (error) {
+    throw error instanceof ProxyError ? new SourceFailedError(`the agent's ${error.message}`) : error;
+  }
 }
 
 async function requireSuccess(description: string, running: Promise<GitExit>, advice = ""): Promise<void> {

@@ -19,6 +19,7 @@ import {
 } from "../integration/support/node-workflows.ts";
 import { type NpmRegistry, startNpmRegistry } from "../integration/support/npm-registry.ts";
 import { folderOf } from "../support/folders.ts";
+import { startSquid } from "../support/squid.ts";
 
 let workflows: NodeWorkflows;
 let registry: NpmRegistry;
@@ -263,6 +264,40 @@ test("Yarn 1 downloads the public packages of its lock file from the mirror", { 
   await workflows.start("mirror", folder, { a: { "runs-on": "bash", steps } }, { env });
   expect(await workflows.logOf("mirror")).toContain("Already up-to-date");
 });
+
+test.each(["3.8.7", "4.9.2", "4.19.0"])(
+  "Yarn %s and wget honor the standard proxy variables",
+  { timeout: 300_000 },
+  async (version) => {
+    // Yarn 3 does not decode the password.
+    await using squid = await startSquid({ password: version.startsWith("3") ? "s3cret" : "s3cret@x" });
+    const { stdout } = await promisify(execFile)("npm", ["config", "get", "registry"]);
+    // npm downloads Yarn itself from the usual registry.
+    const exempt = new URL(stdout).hostname;
+    async function run(name: string, proxy: string, noProxy: string, phase?: string): Promise<string> {
+      const settings = { npmRegistryServer: registry.url, npmAuthToken: token, unsafeHttpWhitelist: ["127.0.0.1"] };
+      const folder = await projectFolder({
+        ".yarnrc.yml": { ...settings, httpRetry: 0 },
+        "package.json": { name, packageManager: `yarn@${version}`, dependencies: { "@test/extra": "1.0.0" } },
+      });
+      const variables = { HTTP_PROXY: proxy, http_proxy: proxy, NO_PROXY: noProxy, no_proxy: noProxy };
+      const wget = `wget -O /dev/null --header 'Authorization: Bearer ${token}' ${registry.url}/@test/greeting`;
+      const id = `${name}-${version.replaceAll(".", "-")}`;
+      const env = { ...variables, YARN_NPM_REGISTRY_SERVER: registry.url };
+      await workflows.start(id, folder, { a: { ...job(wget), env: variables } }, { env });
+      return workflows.logOf(id, phase);
+    }
+
+    await run("direct", squid.url, `${exempt},127.0.0.1`);
+    expect(await squid.requests()).toBe("");
+
+    await run("proxied", squid.url, exempt);
+    await expect.poll(squid.requests).toMatch(/extra-1.0.0.tgz|CONNECT/);
+    await expect.poll(squid.requests).toContain("/@test/greeting");
+
+    expect(await run("denied", squid.url.replace("s3cret", "s3cret-wrong"), exempt, "Failed")).not.toContain("s3cret");
+  },
+);
 
 async function callAsFunction(name: string, folder: string): Promise<unknown> {
   const { cluster } = workflows;

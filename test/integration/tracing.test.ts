@@ -1,9 +1,10 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { traceWorkflows } from "#controllers/tracing/export.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { collector } from "#test/support/collector.ts";
+import { startSquid } from "#test/support/squid.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 
 test("a WorkflowRun is one trace, with its jobs, their steps and the Workflows that it uses", async () => {
@@ -30,4 +31,23 @@ test("a WorkflowRun is one trace, with its jobs, their steps and the Workflows t
       "ci/b Timeout",
       "ci/b/s Cancelled",
     ]);
+});
+
+test("traces are sent through the proxy in HTTP_PROXY", async () => {
+  await using traces = await collector();
+  await using squid = await startSquid({ password: "secret", hostnames: ["collector.test"] });
+  vi.stubEnv("HTTP_PROXY", squid.url);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  await plane.start((deps, informers) => {
+    onTestFinished(traceWorkflows(informers, traces.url.replace("127.0.0.1", "collector.test"), silentLogger).stop);
+    return [createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 1 })];
+  });
+
+  const jobs = { a: { "runs-on": "bash", steps: [{ id: "s", suspend: { duration: "1s" } }] } };
+  await plane.create(workflowRuns, { metadata: { name: "ci", namespace: "default" }, spec: { jobs } });
+  await plane.until(async () => (await plane.find(workflowRuns, "ci"))?.status?.phase === "Succeeded");
+
+  await expect.poll(traces.paths).toContain("ci/a/s");
 });

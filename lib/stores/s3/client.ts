@@ -4,6 +4,7 @@ import { StoreRefusedError } from "#stores/port.ts";
 import type { Clock } from "#system/ports.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { explainCredentialErrors, podCredentials } from "./pod-credentials.ts";
+import { ProxyAwareHandler } from "./request-handler.ts";
 
 export interface ClientOptions {
   readonly spec: BucketSpec;
@@ -36,11 +37,11 @@ export function createS3Client(
     responseChecksumValidation: "WHEN_REQUIRED",
     // With this header, each part needs a separate connection and an extra round trip.
     expectContinueHeader: false,
-    requestHandler: {
+    requestHandler: new ProxyAwareHandler({
       connectionTimeout: stallMs,
       socketTimeout,
       ...(caBundle !== undefined && { httpsAgent: { ca: caBundle } }),
-    },
+    }),
     // The SDK caches credentials until they expire. These are read again for each request, so a rotation needs no
     // restart.
     ...(secret

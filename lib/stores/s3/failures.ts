@@ -13,6 +13,9 @@ interface Failure {
 
 const field = "spec.artifactStore.s3";
 
+export const proxyErrorCodes = /^(ERR_PROXY|407$)/;
+export const proxyAdvice = "check the proxy, and its URL and NO_PROXY in spec.agent.env of the Runtime";
+
 const failures: readonly Failure[] = [
   {
     codes: /^(NoSuchBucket|InvalidBucketName)$/,
@@ -63,6 +66,11 @@ const failures: readonly Failure[] = [
     isFinal: true,
     describe: () =>
       `presented an untrusted certificate; check ${field}.endpoint of the Runtime, and set caBundle to the endpoint's CA`,
+  },
+  {
+    codes: proxyErrorCodes,
+    isFinal: false,
+    describe: () => `cannot be reached through the proxy; ${proxyAdvice}`,
   },
   {
     codes: /^(ExpiredToken|TokenRefreshRequired)$/,

@@ -5,7 +5,7 @@
 import type { S3Client, S3ClientConfig } from "@aws-sdk/client-s3";
 import { fromHttp } from "@aws-sdk/credential-provider-http";
 import { StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
-import { httpCodeOf } from "./failures.ts";
+import { httpCodeOf, proxyAdvice, proxyErrorCodes } from "./failures.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -82,6 +82,7 @@ const stsFailures: readonly (Diagnosis & { readonly codes: RegExp })[] = [
     isFinal: true,
     advice: "the agent cannot read the file in AWS_WEB_IDENTITY_TOKEN_FILE; check the Pod's token volume and fsGroup",
   },
+  { codes: proxyErrorCodes, isFinal: false, advice: `STS cannot be reached through the proxy; ${proxyAdvice}` },
   {
     codes: /^ExpiredToken/,
     isFinal: false,

@@ -32,6 +32,8 @@ export interface GitServerOptions {
   readonly commits: readonly Readonly<Record<string, string>>[];
   /** The address that the server listens on and clients connect to. Defaults to 127.0.0.1. */
   readonly host?: string;
+  /** The name in the URL and the certificate, for clients that connect through a proxy. */
+  readonly hostname?: string;
   /** The message for clients that fail to log in. */
   readonly denialMessage?: string;
 }
@@ -41,7 +43,7 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
   const base = await mkdtemp(join(tmpdir(), "git-server-"));
   const repository = join(base, "project.git");
   const commits = await makeRepository(join(base, "work"), repository, options.commits);
-  const { key, cert } = await makeCertificate(base, host);
+  const { key, cert } = await makeCertificate(base, options.hostname ? `DNS:${options.hostname}` : `IP:${host}`);
   const wanted = `Basic ${Buffer.from(`${login.username}:${login.password}`).toString("base64")}`;
   const passwords: string[] = [];
   const server = createServer({ key, cert }, (request, response) => {
@@ -57,7 +59,7 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
   });
   await new Promise<void>((done) => server.listen(0, host, done));
   return {
-    url: `https://${host}:${(server.address() as AddressInfo).port}/project.git`,
+    url: `https://${options.hostname ?? host}:${(server.address() as AddressInfo).port}/project.git`,
     repository,
     ca: cert,
     commits,
@@ -134,10 +136,10 @@ async function makeRepository(
   return ids;
 }
 
-async function makeCertificate(base: string, host: string): Promise<{ key: string; cert: string }> {
+async function makeCertificate(base: string, subjectAltName: string): Promise<{ key: string; cert: string }> {
   const key = join(base, "tls.key");
   const cert = join(base, "tls.crt");
-  const names = ["-subj", "/CN=git", "-addext", `subjectAltName=IP:${host}`];
+  const names = ["-subj", "/CN=git", "-addext", `subjectAltName=${subjectAltName}`];
   await run("openssl", [
     ...["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"],
     ...[...names, "-keyout", key, "-out", cert],

@@ -616,6 +616,110 @@ spec:
                             anyOf:
                               - type: integer
                               - type: string
+                    env:
+                      description: Proxy and certificate authorities (CAs) for Git sources and S3. `NODE_EXTRA_CA_CERTS` is the path of a PEM file in one of the `volumeMounts`. Other variables are not allowed, because they could reveal the agent's token.
+                      type: array
+                      maxItems: 7
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      items:
+                        type: object
+                        x-kubernetes-validations:
+                          - rule: "!(has(self.value) && has(self.valueFrom))"
+                            message: value and valueFrom are mutually exclusive
+                        required:
+                          - name
+                        properties:
+                          name:
+                            description: Name of the variable.
+                            type: string
+                            enum:
+                              - HTTPS_PROXY
+                              - HTTP_PROXY
+                              - NO_PROXY
+                              - https_proxy
+                              - http_proxy
+                              - no_proxy
+                              - NODE_EXTRA_CA_CERTS
+                          value:
+                            description: Value of the variable.
+                            type: string
+                            maxLength: 32768
+                          valueFrom:
+                            description: Reads the value when the agent starts. Use a Secret for a URL that contains a password.
+                            type: object
+                            x-kubernetes-validations:
+                              - rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                                message: exactly one of secretKeyRef and configMapKeyRef must be set
+                            properties:
+                              secretKeyRef:
+                                description: Selects a key of a Secret in the Runtime's namespace.
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                properties:
+                                  name:
+                                    description: Name of the Secret.
+                                    type: string
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                  key:
+                                    description: Key to read.
+                                    type: string
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    minLength: 1
+                                    maxLength: 253
+                              configMapKeyRef:
+                                description: Selects a key of a ConfigMap in the Runtime's namespace.
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                properties:
+                                  name:
+                                    description: Name of the ConfigMap.
+                                    type: string
+                                    pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                  key:
+                                    description: Key to read.
+                                    type: string
+                                    pattern: ^(?:Use only letters, digits, hyphens, underscores and dots, and do not start with two dots.){0}\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                    minLength: 1
+                                    maxLength: 253
+                    volumeMounts:
+                      description: Volumes of the template to mount in the agent.
+                      type: array
+                      maxItems: 8
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - mountPath
+                      items:
+                        type: object
+                        required:
+                          - name
+                          - mountPath
+                        properties:
+                          name:
+                            description: Name of a `configMap`, `secret` or `projected` volume in the template.
+                            type: string
+                            pattern: ^(?:Use only lowercase letters, digits and hyphens, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            maxLength: 63
+                          mountPath:
+                            description: Directory of the form `/mnt/NAME`.
+                            type: string
+                            pattern: ^(?:Use a directory directly in /mnt, such as /mnt/ca.){0}/mnt/[a-z0-9][-a-z0-9]*$
+                            maxLength: 68
+                          readOnly:
+                            description: The mount is always read-only, so this can only be true.
+                            type: boolean
+                            x-kubernetes-validations:
+                              - rule: self
+                                message: the agent's mounts are always read-only
                 defaultProbes:
                   description: If true, the `runtime` container gets a readiness probe and a liveness probe, unless the template defines them. Use this if a policy requires probes. A new Pod can take about a second longer to accept Runs.
                   type: boolean

@@ -21,3 +21,9 @@ export async function throughMirror(files: Files, directory: string, args: reado
   await writeFiles(files, { "yarn-mirror.mjs": programs["yarn-mirror.mjs"] }, directory);
   return ["node", `${directory}/yarn-mirror.mjs`, ...args];
 }
+
+/** Returns the command that makes Yarn 2 or later use the proxy of the standard variables. */
+export async function yarnProxyCommand(files: Files, directory: string) {
+  await writeFiles(files, { "yarn-proxy.mjs": programs["yarn-proxy.mjs"] }, directory);
+  return { args: ["node", `${directory}/yarn-proxy.mjs`], platformEnv: { NODE_OPTIONS: "" } };
+}

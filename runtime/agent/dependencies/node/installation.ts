@@ -3,7 +3,7 @@ import { sha256 } from "#util/hash.ts";
 import type { InstallContext } from "../context.ts";
 import { InstallFailedError } from "../errors.ts";
 import { type InstallerFiles, stageFiles, writeFiles } from "../source.ts";
-import { helperCommand, throughMirror } from "./helper.ts";
+import { helperCommand, throughMirror, yarnProxyCommand } from "./helper.ts";
 import { inFolder } from "./packages.ts";
 import type { NodePlan } from "./plan.ts";
 import { DependencyScriptError, obtainWith, UnknownPackageError } from "./run-tool.ts";
@@ -58,8 +58,11 @@ function install({ context, plan, toolchain }: NodeProject, selection: Selection
   return obtainWith(context, request, async ({ directory, scratch }, run) => {
     await stageFiles(files, context.source, staged, `${directory}/project`);
     await writeFiles(files, toolSettings(plan, context.variables.env, scratch), scratch);
-    // The hash of a `file:` package in yarn.lock covers the modes of its files, as Git checks them out.
-    if (tool.kind === "berry") await run({ args: ["chmod", "-R", "a+rX", "project"] });
+    if (tool.kind === "berry") {
+      // The hash of a `file:` package in yarn.lock covers the modes of its files, as Git checks them out.
+      await run({ args: ["chmod", "-R", "a+rX", "project"] });
+      await run(await yarnProxyCommand(files, scratch));
+    }
 
     const isYarn1 = tool.lock === "yarn.lock" && tool.kind !== "berry";
     const command = {
