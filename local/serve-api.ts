@@ -86,7 +86,8 @@ export async function serveApi(
   const layout = nodeLayout(options.stateDirectory, socketRoot.path);
   const files = new FileLines();
   cleanup.defer(() => files.close());
-  const logs = new PodLogs(files);
+  const logs = new PodLogs(files, { clock, logger });
+  cleanup.defer(() => logs.releaseBelow(layout.pods));
   const deps = { client, clock, random, logger };
   const link = socketLink((podUid) => layout.serviceSocket(podUid));
   const portServer = await serveLocalPorts({ ...deps, link }, credentials.token);

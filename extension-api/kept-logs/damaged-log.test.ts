@@ -14,6 +14,20 @@ async function read(stored: Uint8Array) {
   return Array.fromAsync(log?.forwards("u", undefined, 0) ?? []);
 }
 
+test.each([
+  ["is empty", ""],
+  ["ends in its first line", encodeRecord({ ...record, seq: 1 }).slice(0, 50)],
+  [
+    "has a cut line that merged with the end marker",
+    encodeRecord({ ...record, seq: 1 }) +
+      encodeRecord({ ...record, seq: 2 }).slice(0, 50) +
+      encodeRecord({ ...record, seq: 3, stream: "system", message: "", last: true }),
+  ],
+])("a log that a full disk has damaged reports its missing end if it %s", async (_, text) => {
+  const lines = (await read(gzipSync(text))).flatMap((batch) => batch.lines);
+  expect(lines.at(-1)?.text).toContain("later output may be missing");
+});
+
 test("a stored log that a crash has cut short or zeroed at any byte is an error, and not a shorter log", async () => {
   const intact = await read(whole);
   expect(intact).not.toEqual([]);

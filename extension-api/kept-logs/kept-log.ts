@@ -61,17 +61,19 @@ export async function keptLog(
       return;
     }
 
-    let lastLine = "";
+    // A full disk can leave a copy that is empty, or that ends with a damaged line.
+    let record: RecordLine | undefined;
     for await (const texts of linesIn(bytes)) {
-      lastLine = texts.at(-1) ?? lastLine;
+      const lastLine = texts.findLast((text) => RecordLine.read(text).length > 0);
+      if (lastLine !== undefined) record = RecordLine.read(lastLine).at(-1);
+
       yield texts;
     }
 
-    const record = RecordLine.read(lastLine).at(-1);
-    if (!hasEnded || record?.attempt !== attempt || record.last) return;
+    if (!hasEnded || (record !== undefined && (record.attempt !== attempt || record.last))) return;
 
     const message = `later output may be missing: Pod ${pod} did not store the end of this log`;
-    yield [notice(attempt, record.seq + 1, message, record.time)];
+    yield [notice(attempt, (record?.seq ?? 0) + 1, message, record?.time)];
   }
 
   /** Yields the lines of an attempt between two positions. */

@@ -110,7 +110,7 @@ test("cursors stay valid when the copy loses its middle, and the gap is marked",
   const { cursor } = await fixture.snapshot("a");
   for (const text of "45") print(text);
   expect(messages((await fixture.snapshot("a", { cursor })).items)).toEqual(["4", "5"]);
-  const gap = "2 records are missing here: the log was too long to keep in full";
+  const gap = "2 records are missing here: the log was too long to keep in full, or the Pod's disk was full";
   for (const query of [{}, { cursor: "start" }])
     expect(messages((await fixture.snapshot("a", query)).items)).toEqual(["1", gap, "4", "5"]);
 });

@@ -31,6 +31,8 @@ export class Gaps {
 
 /** The system message that replaces missing records. @param isCopy whether they are missing from the agent's copy */
 export function missingRecords(missing: number, isCopy = false): string {
-  const why = isCopy ? "the log was too long to keep in full" : "the node removed them before they were read";
+  const why = isCopy
+    ? "the log was too long to keep in full, or the Pod's disk was full"
+    : "the node removed them before they were read";
   return `${missing} ${missing === 1 ? "record is" : "records are"} missing here: ${why}`;
 }

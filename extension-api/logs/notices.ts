@@ -15,6 +15,11 @@ export function podDeletedItem({ pod, from, to }: Segment, what: string, nowMs: 
   return systemItem(message, { attempt: to, time: timestamp(nowMs) });
 }
 
+export function missingEndItem({ pod, to, endedMs }: Segment, nowMs: number): LogItem {
+  const message = `later output may be missing: the node of Pod ${pod} has not stored the end of this log, for example because its disk was full`;
+  return systemItem(message, { attempt: to, time: timestamp(endedMs ?? nowMs) });
+}
+
 /** Returns the message that replaces attempts that ended before the log begins. */
 export async function removedItem(
   log: AgentLog,

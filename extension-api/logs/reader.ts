@@ -10,7 +10,7 @@ import { expired, statusErrorOf, statusOf } from "./errors.ts";
 import { FinalOutputWait } from "./final-output.ts";
 import { Gaps, missingRecords } from "./gaps.ts";
 import { type ItemMembers, membersOf } from "./items.ts";
-import { podDeletedItem, removedItem, rotatedItem, systemItem } from "./notices.ts";
+import { missingEndItem, podDeletedItem, removedItem, rotatedItem, systemItem } from "./notices.ts";
 import { isInCopy, type LogSources, openLog } from "./open-log.ts";
 import { type AgentLog, copyUid, LogUnavailableError, PodGoneError, type Runs } from "./ports.ts";
 import type { LogQuery } from "./query.ts";
@@ -158,7 +158,8 @@ export class RunLogReader {
       }
     }
 
-    if (entries.length === 0 && logPosition.seq === 0) {
+    const lacksEnd = tail.ended < segment.to && this.#expectsEndMarker(copy ?? log, segment);
+    if (entries.length === 0 && logPosition.seq === 0 && !lacksEnd) {
       return { deliveries: await this.#rotationNotice(log, segment, logPosition), logPosition };
     }
 
@@ -168,7 +169,31 @@ export class RunLogReader {
     const deliveries: Delivery[] = [];
     for (const entry of entries)
       deliveries.push(...this.#deliver(entry, gaps, deliveries.at(-1)?.logPosition ?? entry.logPosition));
-    return { deliveries, logPosition };
+    if (!lacksEnd) return { deliveries, logPosition };
+
+    const notice = { item: membersOf(missingEndItem(segment, this.#deps.clock.now())), logPosition: after(segment) };
+    return { deliveries: [...deliveries, notice], logPosition: notice.logPosition };
+  }
+
+  /** The agent's copy reports a missing end itself. */
+  #expectsEndMarker(log: AgentLog, segment: Segment): boolean {
+    return segment.hasEndMarker === true && !this.#view.isOpen(segment) && log.podUid !== copyUid;
+  }
+
+  /** Explains why the log of a finished segment has no end marker. */
+  async #endNotice(segment: Segment, startPosition: LogPosition): Promise<LogItem | undefined> {
+    const isStuck = !hasAdvanced(startPosition, this.#logPosition);
+    const log = isStuck || segment.hasEndMarker ? await this.#tryOpen(segment) : undefined;
+    if (log === undefined) return undefined;
+
+    const remaining = { ...segment, from: Math.max(segment.from, startPosition.attempt) };
+    const removed = isStuck ? await removedItem(log, remaining, startPosition.seq > 0) : undefined;
+    if (removed !== undefined || !this.#expectsEndMarker(log, segment)) return removed;
+
+    // An earlier request may have read the marker, and its cursor does not record that.
+    const options = { count: 0, oldestMs: this.#view.oldestOf(segment), wanted: () => false };
+    const { ended } = await readTail(log, this.#view.uid, segment, options);
+    return ended < segment.to ? missingEndItem(segment, this.#deps.clock.now()) : undefined;
   }
 
   /** Yields everything from the position to the current end, in batches. */
@@ -268,11 +293,9 @@ export class RunLogReader {
         continues = (needsRecheck && (await this.#leaveStream(segment))) || isWaiting;
       }
 
-      if (!hasAdvanced(startPosition, this.#logPosition) && this.#ended < segment.to && !this.#signal.aborted) {
-        const log = await this.#tryOpen(segment);
-        const remaining = { ...segment, from: Math.max(segment.from, startPosition.attempt) };
-        const removed = log && (await removedItem(log, remaining, startPosition.seq > 0));
-        if (removed !== undefined) yield [this.#delivered(removed, after(segment, this.#logPosition))];
+      if (this.#ended < segment.to && !this.#signal.aborted) {
+        const notice = await this.#endNotice(segment, startPosition);
+        if (notice !== undefined) yield [this.#delivered(notice, after(segment, this.#logPosition))];
       }
     } catch (error) {
       // The Pod was deleted while it was followed. The store may have the rest.

@@ -21,6 +21,15 @@ export interface Segment {
   readonly startedMs: number | undefined;
   /** When its last attempt ended, in milliseconds since the epoch. Undefined while it is running. */
   readonly endedMs: number | undefined;
+  /** The agent has printed the end marker of the last attempt, so a log without that marker has lost its end. */
+  readonly hasEndMarker?: true;
+}
+
+/** An agent prints the marker before it reports a task's exit code, except for the chunks that run no program. */
+function endMarkerOf({ spec: { mode } }: Run, exitCode: number | undefined): Pick<Segment, "hasEndMarker"> {
+  const chunk = mode?.task?.chunk;
+  const hasNoTaskLog = mode?.function ?? mode?.session ?? chunk?.items?.artifact ?? chunk?.copy ?? chunk?.combine;
+  return exitCode === undefined || hasNoTaskLog ? {} : { hasEndMarker: true };
 }
 
 /**
@@ -49,14 +58,15 @@ export function segmentsOf(run: Run, only?: number): Segment[] {
     } else segments.push(next);
   };
 
-  for (const { number, pod, startTime, endTime } of attempts) {
+  for (const { number, pod, startTime, endTime, exitCode } of attempts) {
     // The status keeps only the latest attempts, so look for older attempts on the Pod of the first recorded one.
     const from = segments.length === 0 ? 1 : number;
     if (pod === undefined) continue;
 
     const startedMs = from === number ? parseTime(startTime) : undefined;
     const endedMs = parseTime(endTime);
-    add({ pod, podUid: undefined, from, to: number, assigned: false, required: false, startedMs, endedMs });
+    const details = { startedMs, endedMs, ...endMarkerOf(run, exitCode) };
+    add({ pod, podUid: undefined, from, to: number, assigned: false, required: false, ...details });
   }
 
   if (assignedPod !== undefined) {
@@ -75,6 +85,7 @@ export function segmentsOf(run: Run, only?: number): Segment[] {
       required: true,
       startedMs,
       endedMs,
+      ...endMarkerOf(run, run.status?.exitCode),
       ...(isNew && { unclaimed: true }),
     });
   }
@@ -82,9 +93,10 @@ export function segmentsOf(run: Run, only?: number): Segment[] {
   if (only === undefined) return segments;
   return segments
     .filter(({ from, to }) => from <= only && only <= to)
-    .map((segment) => {
+    .map(({ hasEndMarker, ...segment }) => {
       const startedMs = segment.from === only ? segment.startedMs : undefined;
-      return { ...segment, from: only, to: only, required: true, startedMs };
+      const marker = hasEndMarker && segment.to === only && { hasEndMarker };
+      return { ...segment, from: only, to: only, required: true, startedMs, ...marker };
     });
 }
 

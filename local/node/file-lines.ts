@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
+import { closeSync, fstatSync, ftruncateSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
 import { isInside } from "#util/paths.ts";
 import { defaultLogLimits, endOf, type LogLimits, logSegments, rotatedPath } from "./log-segments.ts";
 import type { LineFiles } from "./pod-logs.ts";
@@ -8,11 +8,7 @@ interface OpenFile {
   /** The offset of this file in the log. */
   readonly start: number;
   size: number;
-  /** A write failed in the middle of a line, so the next write starts a new line. */
-  isBroken: boolean;
 }
-
-const newline = Buffer.from("\n");
 
 /**
  * Log files that stay open for appending until {@link close} is called. A full file is rotated and the oldest file is
@@ -30,8 +26,6 @@ export class FileLines implements LineFiles {
     let file = this.#open.get(path) ?? this.#openFile(path);
     if (file.size > 0 && file.size + lines.length > this.#limits.fileBytes) file = this.#rotate(path, file);
     // Write synchronously, so that output printed before a crash of this process is in the file.
-    if (file.isBroken) write(file, newline);
-
     write(file, lines);
   }
 
@@ -52,7 +46,7 @@ export class FileLines implements LineFiles {
   #openFile(path: string): OpenFile {
     const start = endOf(logSegments(path).filter((segment) => segment.path !== path));
     const descriptor = openSync(path, "a", 0o600);
-    const file = { descriptor, start, size: fstatSync(descriptor).size, isBroken: false };
+    const file = { descriptor, start, size: fstatSync(descriptor).size };
     this.#open.set(path, file);
     return file;
   }
@@ -67,13 +61,14 @@ export class FileLines implements LineFiles {
   }
 }
 
+/** Writes all bytes or none, so that a failed write can be repeated. */
 function write(file: OpenFile, bytes: Uint8Array): void {
-  file.isBroken = true;
-  for (let at = 0; at < bytes.length; ) {
-    const count = writeSync(file.descriptor, bytes, at);
-    file.size += count;
-    at += count;
+  try {
+    for (let at = 0; at < bytes.length; ) at += writeSync(file.descriptor, bytes, at);
+  } catch (error) {
+    ftruncateSync(file.descriptor, file.size);
+    throw error;
   }
 
-  file.isBroken = false;
+  file.size += bytes.length;
 }

@@ -27,6 +27,7 @@ class NodeFixture {
   /** The node's handler for a process's output. */
   print: (line: string) => void = () => {};
   isDiskFull = false;
+  stored = "";
 
   /** Starts a node. The processes of its Pods live until the node stops them. */
   startNode(): Promise<void> {
@@ -53,11 +54,16 @@ class NodeFixture {
         list: async (path) =>
           [...this.directories].filter((one) => one.startsWith(`${path}/`)).map((one) => one.slice(path.length + 1)),
       },
-      logs: new PodLogs({
-        append: () => {
-          if (this.isDiskFull) throw new Error("ENOSPC: no space left on device");
+      logs: new PodLogs(
+        {
+          append: (_, lines) => {
+            if (this.isDiskFull) throw new Error("ENOSPC: no space left on device");
+
+            this.stored += Buffer.from(lines).toString();
+          },
         },
-      }),
+        { clock: this.clock, logger: silentLogger },
+      ),
       agentEnv: {},
     }).start(new AbortController().signal);
   }
@@ -131,14 +137,20 @@ test("a Pod that was removed while the node was down leaves no process or direct
   expect([...fixture.directories]).toEqual([]);
 });
 
-test("a full disk drops log lines but does not crash the node", async () => {
+test("log lines wait for space on a full disk, and are stored in order", async () => {
   await fixture.startNode();
   const spec = { containers: [{ name: "runtime", image: "i", args: ["executor"] }] };
   await fixture.client.of(pods).create({ metadata: ref, spec });
   await fixture.clock.settle();
   expect(fixture.started).toBe(1);
   fixture.isDiskFull = true;
-  expect(() => fixture.print("a line")).not.toThrow();
+  fixture.print("first");
+  await fixture.clock.elapse(1000);
+  fixture.isDiskFull = false;
+  fixture.print("second");
+  await fixture.clock.elapse(1000);
+  fixture.print("third");
+  expect(fixture.stored).toBe("first\nsecond\nthird\n");
 });
 
 test("mounted Secrets and ConfigMaps exist before the agent starts, and follow updates and deletions", async () => {

@@ -156,28 +156,13 @@ export function createNode(deps: NodeDeps): LocalNode {
       agentEnv: deps.agentEnv,
       workingDirectory: deps.layout.podDirectory(uid),
       errorLog: (container) => `${deps.layout.podDirectory(uid)}/${container}.stderr`,
-      onOutput: takeOutput(key, uid),
+      onOutput: (container, lines) => deps.logs.take(deps.layout.containerLog(uid, container), lines),
       onChange: () => controller.enqueue(key),
     });
     runners.set(uid, runner);
     keyOfUid.set(uid, key);
     logger.info("Pod started", { pod: key });
     return runner;
-  }
-
-  /** A full disk drops log lines, but does not crash the cluster. */
-  function takeOutput(pod: string, uid: string): (container: string, lines: Uint8Array) => void {
-    let isDroppingOutput = false;
-    return (container, lines) => {
-      try {
-        deps.logs.take(deps.layout.containerLog(uid, container), lines);
-        isDroppingOutput = false;
-      } catch (error) {
-        if (!isDroppingOutput) logger.error("could not store a container's output", { pod, container, error });
-
-        isDroppingOutput = true;
-      }
-    };
   }
 
   /** Drains until the deadline in deletionTimestamp, then stops the remaining processes and removes the object. */

@@ -149,7 +149,7 @@ export class Components {
             remove: (path: string) => this.#node.remove(path),
             list: async () => [...this.#node.pods.keys()],
           }),
-          logs: new PodLogs({ append() {} }),
+          logs: new PodLogs({ append() {} }, deps),
           agentEnv: {},
         }).start(signal);
       default:
