@@ -9,10 +9,15 @@ kubernetes_programs="kubectl kube-apiserver kube-controller-manager kube-schedul
 other_programs="etcd coredns helm pause versitygw health"
 wanted=${*:-$kubernetes_programs $other_programs}
 
+# The cache can have another version of versitygw, which the chart's flags may not fit. A Go program names its modules.
+is_installed() {
+  [ -x "$bin/$1" ] && { [ "$1" != versitygw ] || grep -qaF "versity/versitygw"$'\t'"v$versitygw_version"$'\t' "$bin/$1"; }
+}
+
 # Sets $missing, and exits if it is empty.
 exit_if_complete() {
   missing=
-  for name in $wanted; do [ -x "$bin/$name" ] || missing="$missing $name"; done
+  for name in $wanted; do is_installed "$name" || missing="$missing $name"; done
   [ -z "$missing" ] || return 0
   echo "$bin"
   exit

@@ -12,7 +12,7 @@ prebuilt_coredns_version=1.8.4
 helm_version=3.19.0
 cert_manager_version=1.11.5 # the last one whose Go module holds its programs
 kube_router_version=2.1.0 # enforces NetworkPolicies
-versitygw_version=1.8.0 # the S3 server of tests
+versitygw_version=1.12.0 # the S3 server of tests
 
 # Programs and images, shared by all checkouts on the machine.
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/kruntimes"

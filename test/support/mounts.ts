@@ -24,6 +24,11 @@ export function mountTmpfs(directory: string, sizeBytes: number, inodes?: number
   );
 }
 
+/** Mounts an ext4 image on a free loop device. It commits its journal only when a program asks for that. */
+export function mountImage(image: string, directory: string): void {
+  run("mount", "-o", "loop,commit=3600", image, directory);
+}
+
 /** Bind-mounts `from` on `directory`. The mount has the same device number as its parent. */
 export function mountBind(from: string, directory: string): void {
   run("mount", "--bind", from, directory);

@@ -65,17 +65,16 @@ spec:
         - name: versitygw
           {{- include "runtimes.image" (dict "root" . "image" $store.image) | nindent 10 }}
           # A directory is a bucket. Metadata is kept in files, because extended attributes are too small for large objects on
-          # ext4, and many backup tools omit them. versitygw leaves the metadata of uploaded parts behind, so a loop deletes it.
-          # The second loop logs the usage of the volume for krt doctor. The third loop publishes the free space for agents.
+          # ext4, and many backup tools omit them. --fsync does not flush those files, so a power failure can leave them empty.
+          # versitygw does not list an object with empty metadata, but it works without metadata, so find deletes such files.
+          # The only server needs no lock files, which a full volume could not hold.
+          # The first loop logs the usage of the volume for krt doctor. The second loop publishes the free space for agents.
           command:
             - sh
             - -ec
             - |
               mkdir -p /data/buckets/artifacts /data/metadata
-              while :; do
-                find /data/metadata/artifacts/.sgwtmp/multipart -mindepth 1 -maxdepth 1 -mtime +1 -exec rm -rf {} + 2>/dev/null || true
-                sleep 3600
-              done &
+              find /data/metadata -type f -size 0 -exec rm -f {} +
               while :; do
                 stat -f -c 'volume: %a of %b blocks and %d of %c inodes are free' /data || true
                 sleep 60
@@ -84,7 +83,7 @@ spec:
                 stat -f -c "$(date +%s): %a of %b blocks of %S bytes" /data > /data/buckets/artifacts/kruntimes-free-space || true
                 sleep 3
               done 2>/dev/null &
-              exec versitygw --port :7070 --health /health --quiet posix --sidecar /data/metadata /data/buckets
+              exec versitygw --port :7070 --health /health --quiet posix --fsync --object-lock-mode local --sidecar /data/metadata /data/buckets
           env:
             # Otherwise, every request needs a DNS lookup and a new connection.
             - { name: VGW_KEEP_ALIVE, value: "true" }
@@ -109,6 +108,12 @@ spec:
           {{- end }}
           ports:
             - { name: s3, containerPort: 7070 }
+          # The search for empty metadata can take minutes on a slow volume with many objects.
+          startupProbe:
+            httpGet: { path: /health, port: s3 }
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 1800
           readinessProbe:
             httpGet: { path: /health, port: s3 }
             periodSeconds: 2

@@ -13,12 +13,6 @@ export const runsPerPeriod = Number(process.env.KRT_MONTH_PERIOD_MINUTES ?? full
 
 const kinds = ["workflowruns", "runs", "persistentworkspaces", "controllerrevisions", "archivedworkflowruns"];
 
-/**
- * The store keeps the metadata of multipart uploads for more than a day. Their data is in another directory, which
- * counts.
- */
-const uploadMetadata = "/data/metadata/artifacts/.sgwtmp/multipart";
-
 type Usage = Readonly<Record<string, number>>;
 
 export async function expectSteadyUsage(fixture: MonthFixture): Promise<void> {
@@ -49,7 +43,7 @@ async function meanUsage({ namespace, ledger }: MonthFixture): Promise<Usage> {
 /** Counts the objects of a namespace, and the files and bytes on the volume of its store. */
 async function usageOf(namespace: string): Promise<Usage> {
   const linesOf = async (...args: string[]) => (await kubectl(["-n", namespace, ...args])).split("\n").filter(Boolean);
-  const find = ["find", "/data", "-path", uploadMetadata, "-prune", "-o", "-type", "f", "-printf", "%s\n"];
+  const find = ["find", "/data", "-type", "f", "-printf", "%s\n"];
   const sizes = await linesOf("exec", "deploy/store-runtimes", "--", ...find);
   const usage: Record<string, number> = { files: sizes.length, bytes: sizes.reduce((sum, n) => sum + Number(n), 0) };
   for (const kind of kinds) usage[kind] = (await linesOf("get", kind, "-o", "name")).length;

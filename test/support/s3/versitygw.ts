@@ -35,21 +35,35 @@ export interface Versitygw extends AsyncDisposable {
   readonly folder: string;
 }
 
+/** Returns the directory of the program, and builds it from its Go module on first use. */
+export async function versitygwDirectory(): Promise<string> {
+  const built = await promisify(execFile)(join(import.meta.dirname, "../../cluster/build.sh"), ["versitygw"]);
+  return built.stdout.trim();
+}
+
 /**
- * Starts the server, and builds it from its Go module on first use.
+ * Starts the server.
  * @param host an address of this machine
  * @param sidecar stores metadata in files, because ext4 extended attributes are too small for an object with 1,000
  * parts
  * @param parent the directory in which the server's directory is created
  */
 export async function startVersitygw(host = "127.0.0.1", sidecar?: string, parent = tmpdir()): Promise<Versitygw> {
-  const built = await promisify(execFile)(join(import.meta.dirname, "../../cluster/build.sh"), ["versitygw"]);
+  const programs = await versitygwDirectory();
   const root = await mkdtemp(join(parent, "krt-s3-"));
   await mkdir(join(root, bucket));
   const address = `${host}:${await freePort(host)}`;
   const server = spawn(
-    `${built.stdout.trim()}/versitygw`,
-    ["--quiet", "--keep-alive", "--port", address, "posix", ...(sidecar ? ["--sidecar", sidecar] : []), root],
+    `${programs}/versitygw`,
+    [
+      "--quiet",
+      "--keep-alive",
+      "--port",
+      address,
+      "posix",
+      ...(sidecar ? ["--object-lock-mode", "local", "--sidecar", sidecar] : []),
+      root,
+    ],
     {
       env: { ROOT_ACCESS_KEY: keys.AWS_ACCESS_KEY_ID, ROOT_SECRET_KEY: keys.AWS_SECRET_ACCESS_KEY },
       stdio: ["ignore", "ignore", "inherit"],
