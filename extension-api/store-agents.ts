@@ -5,6 +5,7 @@
 import type { AgentLink } from "#agent-link/port.ts";
 import { describeStore } from "#api/artifacts/store-location.ts";
 import { noAgentReason } from "#api/artifacts/upload-api.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { isAgentTooOld } from "#api/runtimes/agent-version.ts";
 import { readAll } from "#files/bytes.ts";
@@ -17,6 +18,7 @@ import { postOver } from "#sdk/artifacts/http-over.ts";
 import { storeOfPod } from "#stores/descriptors.ts";
 import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { listPodsOfStore } from "./temporary-pod.ts";
 
 /** The number of agents to try for one request. */
 const maxAgents = 3;
@@ -65,8 +67,7 @@ export async function callStoreAgent<T>(
     try {
       return await send<T>(deps, namespace, pod, request);
     } catch (error) {
-      // An agent responds with 403 to a request that it does not know.
-      if (error instanceof StatusError && error.code !== 403 && error.code !== 503) throw error;
+      if (isFinal(error)) throw error;
 
       why = errorMessage(error);
     }
@@ -75,6 +76,37 @@ export async function callStoreAgent<T>(
   const message = `no Pod of Runtime "${name}" could ${request.purpose}: ${why}`;
   throw new StatusError(failure(503, "ServiceUnavailable", message), retryMs);
 }
+
+/**
+ * Posts a request to an agent of another Runtime in the namespace that has the same store and the same credentials.
+ * Returns undefined if no such agent can handle it, for example because their node is lost.
+ *
+ * @throws StatusError
+ */
+export async function callPeerAgent<T>(
+  deps: StoreAgentDeps,
+  runtime: Runtime,
+  request: AgentRequest,
+): Promise<T | undefined> {
+  const { namespace = "", name } = runtime.metadata;
+  const labelSelector = `${labels.runtime},${labels.runtime}!=${name},!${labels.isolation}`;
+  const peers = await listPodsOfStore(deps.client, runtime, { labelSelector });
+  for (const pod of agentsAmong(peers.filter((peer) => canServe(peer, request))).slice(0, maxAgents)) {
+    try {
+      return await send<T>(deps, namespace, pod, request);
+    } catch (error) {
+      if (isFinal(error)) throw error;
+    }
+  }
+
+  return undefined;
+}
+
+export const hasNoAgent = (error: unknown): error is StatusError =>
+  error instanceof StatusError && error.reason === noAgentReason;
+
+/** Whether another agent would fail in the same way. An agent responds with 403 to a request that it does not know. */
+const isFinal = (error: unknown): boolean => error instanceof StatusError && error.code !== 403 && error.code !== 503;
 
 function canServe(pod: Pod, { store }: AgentRequest): boolean {
   const podStore = describeStore(storeOfPod(pod));

@@ -3,7 +3,7 @@
  * servers and their clients.
  *
  * An upload is addressed by its digest and is sent in parts, because neither the API server nor the gateway forwards a
- * large or slow request. Every request is idempotent, and any agent of the Runtime can handle it.
+ * large or slow request. Every request is idempotent, and any agent of the store can handle it.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -22,7 +22,7 @@ const maxPartLength = Math.ceil(uploadPartBytes / 3) * 4;
 /** The maximum size of a request as JSON, in bytes. */
 export const maxUploadRequestBytes = maxPartLength + 1024;
 
-/** The reason of a 503 response when the Runtime has no agent. The annotation `kruntimes.io/read-until` starts one. */
+/** The reason of a 503 response when the store has no agent. The annotation `kruntimes.io/read-until` starts one. */
 export const noAgentReason = "NoAgent";
 
 const path = (namespace: string, runtime: string) =>

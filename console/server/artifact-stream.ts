@@ -50,7 +50,13 @@ export async function streamArtifact(
     cancelChecks();
     abortController.abort();
   });
-  const artifacts = createArtifacts({ client, files: oneStream(body, first.resolve), clock, random });
+  const artifacts = createArtifacts({
+    client,
+    files: oneStream(body, first.resolve),
+    clock,
+    random,
+    onAwaitingAgent() {},
+  });
   artifacts.download(entry, entry.name, { signal: abortController.signal }).then(first.resolve, fail);
   await first.promise;
   return body;

@@ -109,7 +109,7 @@ export function addBatchRoutes(
       query,
       responses: { 200: { description: "The results, by index.", schema: Type.Array(ItemResult) } },
     },
-    async (request) => {
+    async (request, reply) => {
       const { client } = await callerOf(request);
       const { namespace, name } = request.params;
       const { spec, status } = await client.of(batches).get({ namespace, name });
@@ -117,13 +117,14 @@ export function addBatchRoutes(
       if (indexes === "") return [];
 
       const failures: ItemResult[] = [];
+      const disconnected = new AbortController();
+      reply.raw.once("close", () => disconnected.abort());
       const deadline = clock.monotonic() + maxReadMs;
       for (let page: ResultsPage | undefined; page?.more !== false && clock.monotonic() < deadline; ) {
         const selection = { indexes, failed: "true", cursor: page?.cursor };
         const read = { method: "GET", path: resultsPath(namespace, name), query: selection } as const;
-        page = await awaitAgent({ clock }, () =>
-          requestFromStore<ResultsPage>({ client, clock, namespace }, spec.runtime, read),
-        );
+        const send = () => requestFromStore<ResultsPage>({ client, clock, namespace }, spec.runtime, read);
+        page = await awaitAgent({ clock, onAwaitingAgent() {} }, send, disconnected.signal);
         for (const line of page.results.split("\n").filter(Boolean)) {
           const { stdout: _stdout, outputs: _outputs, stderr = "", ...result } = JSON.parse(line) as ItemResult;
           // The list of an item's files can have megabytes.

@@ -149,7 +149,7 @@ export class Live {
     };
     const cancelReview = reviewPeriodically({ client, clock }, [permission], ({ status }) => this.#fail(id, status));
     signal.addEventListener("abort", cancelReview, { once: true });
-    const logs = createLogs({ transport: client.transport, clock, random });
+    const logs = createLogs({ transport: client.transport, clock, random, onAwaitingAgent() {} });
     const stream = ofFunction
       ? this.#deps.functionLog(name, { client, namespace, clock, random }, signal)
       : await logs.getLogs(namespace, name, { follow: true, attempt, cursor }).stream(signal);

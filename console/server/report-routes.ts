@@ -39,7 +39,7 @@ export function addReportRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
       const reading = new AbortController();
       const cancelTimer = clock.after(timeoutMs, () => reading.abort());
       reply.raw.once("close", () => reading.abort());
-      const logs = createLogs({ transport: caller.client.transport, clock, random });
+      const logs = createLogs({ transport: caller.client.transport, clock, random, onAwaitingAgent() {} });
       const reportRequest = { namespace, runName, attempt: Number(attempt) };
       const report = await readLogReport(logs, reportRequest, reading.signal).finally(cancelTimer);
       if (!reading.signal.aborted) return report;

@@ -1,21 +1,18 @@
 import { callerOf } from "#api/artifacts/expiry.ts";
 import { batchFilesStamp } from "#api/artifacts/stamp.ts";
 import { describeStore } from "#api/artifacts/store-location.ts";
-import { noAgentReason } from "#api/artifacts/upload-api.ts";
 import { completionsOf, isBatchDone, listedSpec } from "#api/batches/children.ts";
 import { noStore, readLedger } from "#api/batches/ledger.ts";
 import { agentResultsPath, type JobFiles, type ResultsRequest } from "#api/batches/results-api.ts";
 import { type ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { labels } from "#api/labels.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { causes } from "#api/status/causes.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
-import { callStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
-import { describeWait, listPodsOfStore, requestTemporaryPod } from "../temporary-pod.ts";
+import { callPeerAgent, callStoreAgent, hasNoAgent, type StoreAgentDeps } from "../store-agents.ts";
+import { describeWait, requestTemporaryPod } from "../temporary-pod.ts";
 
 const maxWaitMs = 1000;
 
@@ -53,13 +50,8 @@ export async function relayResults(
   const store = batch.status?.ledger?.segments ? batch.status.ledger.store : undefined;
   const isEarly = query.wait === "true" && awaitsResults(batch);
   const body = Promise.resolve(isEarly ? withFirstResults(deps, batch) : batch).then((last) => requestOf(last, query));
-  const readFrom = (store: string | undefined, through = runtime) =>
-    callStoreAgent<ResultsPage>(deps, through, {
-      path: agentResultsPath,
-      store,
-      body,
-      purpose: "read the results",
-    });
+  const request = { path: agentResultsPath, body, purpose: "read the results" };
+  const readFrom = (store: string | undefined) => callStoreAgent<ResultsPage>(deps, runtime, { ...request, store });
   try {
     return await readFrom(store);
   } catch (error) {
@@ -68,9 +60,16 @@ export async function relayResults(
     // The Runtime is read only to explain a failure, which keeps a request to the API server out of every page.
     const found = await deps.client.of(runtimes).get(runtime);
     const current = describeStore(found.spec.artifactStore);
+    const readFromPeer = (noAgent: StatusError) =>
+      callPeerAgent<ResultsPage>(deps, found, { ...request, store: current }).then(
+        (page) => page ?? Promise.reject(noAgent),
+      );
     if (store !== undefined && store !== current) {
       // The data may have been copied to the new store.
-      return readFrom(current).catch((cause: unknown) => {
+      const copy = readFrom(current).catch((cause: unknown) =>
+        hasNoAgent(cause) ? readFromPeer(cause) : Promise.reject(cause),
+      );
+      return copy.catch((cause: unknown) => {
         if (current !== undefined && hasNoAgent(cause)) return startAgent(deps, found, cause);
         throw conflict(
           `are in ${store}, which is no longer the artifact store of Runtime "${runtime.name}"; restore its spec.artifactStore to read them`,
@@ -91,24 +90,11 @@ export async function relayResults(
 
     if (!hasNoAgent(error)) throw error;
 
-    const peer = await findPeer(deps, found);
-    if (peer === undefined) return startAgent(deps, found, error);
-    // The other Runtime's Pods can be on a lost node, and nobody else would request a Pod then.
-    return readFrom(current, { namespace, name: peer }).catch((cause: unknown) =>
-      cause instanceof StatusError && cause.code === 503 ? startAgent(deps, found, error) : Promise.reject(cause),
+    return readFromPeer(error).catch((cause: unknown) =>
+      hasNoAgent(cause) ? startAgent(deps, found, cause) : Promise.reject(cause),
     );
   }
 }
-
-/** Returns the name of another Runtime that has an agent with the same store. */
-async function findPeer({ client }: StoreAgentDeps, runtime: Runtime): Promise<string | undefined> {
-  const labelSelector = `${labels.runtime},${labels.runtime}!=${runtime.metadata.name},!${labels.isolation}`;
-  const [pod] = agentsAmong(await listPodsOfStore(client, runtime, { labelSelector }));
-  return pod?.metadata.labels?.[labels.runtime];
-}
-
-const hasNoAgent = (error: unknown): error is StatusError =>
-  error instanceof StatusError && error.reason === noAgentReason;
 
 /** Requests a temporary Pod, and asks the client to retry. If that fails, the client can request the Pod itself. */
 async function startAgent(deps: StoreAgentDeps, runtime: Runtime, noAgent: StatusError): Promise<never> {

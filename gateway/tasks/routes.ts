@@ -232,12 +232,14 @@ async function sendArtifact(
   deps: { readonly client: Client; readonly clock: Clock },
 ): Promise<FastifyReply> {
   const start = resumeOffset(reply.request.headers, entry);
-  const bytes = await readArtifact(deps, entry, disconnectSignal(reply), start).catch((error: unknown) => {
-    if (!(error instanceof ArtifactNotReadableError)) throw error;
+  const bytes = await readArtifact({ ...deps, onAwaitingAgent() {} }, entry, disconnectSignal(reply), start).catch(
+    (error: unknown) => {
+      if (!(error instanceof ArtifactNotReadableError)) throw error;
 
-    const causes = [{ reason: artifactNotReadable, message: error.message }];
-    throw new StatusError(failure(503, "ServiceUnavailable", error.message, { causes }), 1000, { cause: error });
-  });
+      const causes = [{ reason: artifactNotReadable, message: error.message }];
+      throw new StatusError(failure(503, "ServiceUnavailable", error.message, { causes }), 1000, { cause: error });
+    },
+  );
   const { sizeBytes, digest, contentType = "application/octet-stream" } = entry.ref;
   if (start > 0) reply.code(206).header("content-range", `bytes ${start}-${sizeBytes - 1}/${sizeBytes}`);
 

@@ -2,6 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { maxUploadBytes, uploadPartBytes } from "#api/artifacts/upload-api.ts";
 import { gatewayAddress } from "#api/gateway/api.ts";
+import { annotations } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
@@ -68,8 +69,22 @@ test("content that is already stored is not sent again", async () => {
   expect(await upload(content, throughApi("bash"), { onProgress: () => expect.unreachable() })).toEqual(ref);
 });
 
-test("an upload to a Runtime without Pods starts a temporary Pod", async () => {
-  expect(await runFolder("from-zero", uploadPartBytes, await throughGateway("idle"))).toHaveProperty("upload");
+const hasRequestedPod = async (name: string): Promise<boolean> =>
+  annotations.readUntil in ((await server.client.of(runtimes).get({ namespace, name })).metadata.annotations ?? {});
+
+test("an upload to a Runtime without Pods goes through another Runtime with the same store", async () => {
+  expect(await runFolder("from-zero", uploadPartBytes, throughApi("idle"))).toHaveProperty("upload");
+  expect(await hasRequestedPod("idle")).toBe(false);
+});
+
+test("an upload to a store without Pods starts a temporary Pod, and does not go to another store", async () => {
+  await server.create(persistentVolumeClaims, { ...claim, metadata: { namespace, name: "other" } });
+  const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "other" } } as const;
+  await server.create(runtimes, bashRuntime({ replicas: 0, artifactStore }, "alone"));
+  const send = await throughGateway("alone");
+  const { stored } = await send(await upload(randomBytes(10), send));
+  expect(stored?.location.filesystem?.volumeClaimName).toBe("other");
+  expect(await hasRequestedPod("alone")).toBe(true);
 });
 
 test("an upload is rejected with advice, or with the field that is wrong", async () => {

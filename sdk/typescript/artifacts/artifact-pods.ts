@@ -5,13 +5,15 @@ import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
+import { causes } from "#api/status/causes.ts";
 import { findCondition } from "#api/status/conditions.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";
-import { isForbidden, StatusError } from "#kube/transport.ts";
+import { failure, isForbidden, StatusError } from "#kube/transport.ts";
+import { type AwaitAgentDeps, awaitAgent, isNoAgent } from "#sdk/logs/await-agent.ts";
 import { storeDescriptors, storeOfPod } from "#stores/descriptors.ts";
-import { type Clock, sleep } from "#system/ports.ts";
+import type { Clock } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
 
 /** The Pods that can read an artifact, or the reason why none can. */
@@ -23,12 +25,8 @@ export type Readers =
     }
   | { readonly problem: string };
 
-/**
- * How long a reader Pod is requested for, and how long it has to start, in milliseconds. A longer download requests it
- * again and resumes.
- */
+/** How long a reader Pod is requested for, in milliseconds. A longer download requests it again and resumes. */
 const readerMs = 600_000;
-const readerStartMs = 120_000;
 const pollMs = 500;
 
 /**
@@ -38,11 +36,12 @@ const pollMs = 500;
  * Pods with a RuntimeClass are returned only if there are no others, and never with `skipSandboxed`.
  */
 export async function findReaders(
-  { client, clock }: { readonly client: Client; readonly clock: Clock },
+  deps: AwaitAgentDeps & { readonly client: Client },
   namespace: string,
   ref: ArtifactRef,
   { signal, skipSandboxed = false }: { readonly signal?: AbortSignal | undefined; readonly skipSandboxed?: boolean },
 ): Promise<Readers> {
+  const { client, clock } = deps;
   const runtimeList = await listAll(client.of(runtimes), { namespace, signal });
   const candidates = runtimeList.items
     .filter(({ spec }) => storeContains(spec.artifactStore, ref))
@@ -67,23 +66,35 @@ export async function findReaders(
   if (runningReaders.length > 0 && !skipSandboxed) return { pods: namesOf(runningReaders), mayBeSandboxed: true };
 
   const none = `no Pod of Runtime ${candidates.join(" or ")} ${runningReaders.length > 0 ? "supports port forwarding" : "is ready"}`;
-  if (!(await requestReader({ client, clock }, { namespace, name }, signal))) {
+  const runtime = { namespace, name };
+  if (!(await requestReader({ client, clock }, runtime, signal))) {
     return {
       problem: `${none}, and starting a temporary Pod for the download requires permission to get runtimes/reader in ${resultsGroup}, or to patch runtimes`,
     };
   }
 
+  const problem = `${none}, and the temporary Pod for the download did not start; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`;
+  let requestedAt = clock.monotonic();
   // A watch would need another permission.
-  for (const deadline = clock.monotonic() + readerStartMs; clock.monotonic() < deadline; ) {
-    await sleep(clock, pollMs, signal);
+  async function poll(): Promise<Readers> {
     signal?.throwIfAborted();
     const started = (await listReaders()).filter(isOrdinary);
     if (started.length > 0) return { pods: namesOf(started) };
+
+    // The request must not expire while the Pod waits for a node.
+    if (clock.monotonic() - requestedAt > readerMs / 2) {
+      requestedAt = clock.monotonic();
+      await requestReader({ client, clock }, runtime, signal);
+    }
+
+    throw new StatusError(failure(503, "ServiceUnavailable", problem, causes({ NoAgent: runtime.name })), pollMs);
   }
 
-  return {
-    problem: `${none}, and the temporary Pod for the download did not start; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`,
-  };
+  return awaitAgent(deps, poll, signal).catch((error: unknown) => {
+    signal?.throwIfAborted();
+    if (isNoAgent(error)) return { problem };
+    throw error;
+  });
 }
 
 /** Requests a temporary Pod. Returns false if the user has no permission for that. */

@@ -6,6 +6,7 @@ import { statusError } from "#kube/http-status.ts";
 import type { Client } from "#kube/resource.ts";
 import { unlessSilent, withSilenceLimit } from "#kube/silence.ts";
 import { isTransient, StatusError, TransportError } from "#kube/transport.ts";
+import type { AwaitAgentDeps } from "#sdk/logs/await-agent.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -46,7 +47,9 @@ export class ArtifactNotReadableError extends Error {
   override readonly name = "ArtifactNotReadableError";
 }
 
-export interface ArtifactsDeps {
+type ReaderDeps = Pick<ArtifactsDeps, "client" | "clock" | "onAwaitingAgent">;
+
+export interface ArtifactsDeps extends Pick<AwaitAgentDeps, "onAwaitingAgent"> {
   readonly client: Client;
   readonly files: DownloadFiles;
   readonly clock: Clock;
@@ -95,7 +98,7 @@ export function createArtifacts(deps: ArtifactsDeps): Artifacts {
  * @throws ArtifactNotReadableError, StatusError, TransportError
  */
 export function readArtifact(
-  deps: Pick<ArtifactsDeps, "client" | "clock">,
+  deps: ReaderDeps,
   entry: ArtifactEntry,
   signal?: AbortSignal,
   start = 0,
@@ -138,12 +141,13 @@ async function receive(
 
 /** Streams the bytes from offset `start`, from a Pod with access to the store. */
 async function open(
-  { client, clock }: Pick<ArtifactsDeps, "client" | "clock">,
+  deps: ReaderDeps,
   entry: ArtifactEntry,
   start: number,
   tries: number,
   { signal, onProgress }: DownloadOptions,
 ): Promise<AsyncIterable<Uint8Array>> {
+  const { client, clock } = deps;
   const { ref, holder } = entry;
   const path = agentPath(entry);
   if (path === undefined)
@@ -156,7 +160,7 @@ async function open(
   const request = async (
     skipSandboxed: boolean,
   ): Promise<{ readonly pod: string; readonly response: HttpResponse }> => {
-    const readers = await findReaders({ client, clock }, namespace, ref, { signal, skipSandboxed });
+    const readers = await findReaders(deps, namespace, ref, { signal, skipSandboxed });
     if ("problem" in readers) throw new ArtifactNotReadableError(readers.problem);
 
     const pod = readers.pods[tries % readers.pods.length] ?? "";

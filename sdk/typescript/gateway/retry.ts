@@ -1,4 +1,5 @@
 import { StatusError, TransportError } from "#kube/transport.ts";
+import { isNoAgent } from "#sdk/logs/await-agent.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
 
@@ -34,7 +35,8 @@ export async function withRetries<T>(
     try {
       return await attempt(failures);
     } catch (error) {
-      if (!isRetryable(error)) throw error;
+      // The caller waits for an agent, which takes longer and needs an explanation.
+      if (!isRetryable(error) || isNoAgent(error)) throw error;
 
       const now = clock.monotonic();
       firstFailedAt ??= now;

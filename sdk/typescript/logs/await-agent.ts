@@ -2,15 +2,15 @@ import { causeIn } from "#api/status/causes.ts";
 import { StatusError } from "#kube/transport.ts";
 import { type Clock, sleep } from "#system/ports.ts";
 
-/** How long a Pod has to start, in milliseconds. */
-const timeoutMs = 120_000;
+/** How long a Pod has to start, in milliseconds. The cluster autoscaler waits as long for a new node. */
+const timeoutMs = 900_000;
 /** A wait is reported only if it takes this many milliseconds. */
 const noticeableMs = 5000;
 const defaultRetryMs = 1000;
 
 export interface AwaitAgentDeps {
   readonly clock: Clock;
-  /** Called once, if the wait for a Pod of this Runtime is long enough to need an explanation. */
+  /** Called once, if the wait for a Pod of this Runtime is long enough to need an explanation. The default prints a warning. */
   readonly onAwaitingAgent?: (runtime: string) => void;
   /**
    * The Runtimes for which a wait has timed out. Requests that share this set fail at once for these Runtimes, so that
@@ -28,9 +28,14 @@ const awaitedRuntime = (error: unknown): string | undefined =>
 /** Whether stored data could not be read only because no agent of its store has responded. */
 export const isNoAgent = (error: unknown): boolean => awaitedRuntime(error) !== undefined;
 
+const warn = (runtime: string): void =>
+  console.warn(
+    `kruntimes: waiting for a Pod of Runtime ${runtime} to reach its artifact store; this takes minutes if the cluster has to add a node`,
+  );
+
 /** Repeats a request for stored data while the server waits for an agent of the store. */
 export async function awaitAgent<T>(
-  { clock, onAwaitingAgent, timedOutRuntimes }: AwaitAgentDeps,
+  { clock, onAwaitingAgent = warn, timedOutRuntimes }: AwaitAgentDeps,
   send: () => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
@@ -50,7 +55,7 @@ export async function awaitAgent<T>(
 
       if (!isReported && waitedMs >= noticeableMs) {
         isReported = true;
-        onAwaitingAgent?.(runtime);
+        onAwaitingAgent(runtime);
       }
 
       await sleep(clock, (error as StatusError).retryAfterMs ?? defaultRetryMs, signal);

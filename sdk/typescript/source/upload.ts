@@ -11,10 +11,12 @@ import {
 } from "#api/artifacts/upload-api.ts";
 import { annotations } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
+import { causes } from "#api/status/causes.ts";
 import { readAll } from "#files/bytes.ts";
 import { type ApiRequest, failure, isForbidden, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
+import { awaitAgent, isNoAgent } from "#sdk/logs/await-agent.ts";
 import { systemClock } from "#system/clock.ts";
 import { type Clock, sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
@@ -30,7 +32,7 @@ export interface UploadOptions {
 
 /** How long a temporary Pod is requested for, in milliseconds. A longer upload requests it again. */
 const temporaryPodMs = 600_000;
-/** How long one request is retried, in milliseconds. It allows time for a temporary Pod to start. */
+/** How long one request is retried, in milliseconds, apart from the wait for a temporary Pod. */
 const retryForMs = 120_000;
 const backoffMs = 1000;
 const requestMs = 60_000;
@@ -117,7 +119,7 @@ export function requestUpload(
 }
 
 /**
- * Sends one request to an agent of the Runtime. If the Runtime has scaled to zero, it requests a temporary Pod and
+ * Sends one request to an agent of the Runtime. If its store has no agent, it requests a temporary Pod and
  * throws the 503 error, so that the caller tries again.
  */
 export async function requestFromStore<T>(
@@ -147,7 +149,7 @@ export async function requestFromStore<T>(
         throw new StatusError(failure(403, "Forbidden", message), undefined, { cause });
       });
     const message = `${none}, and the temporary Pod for its artifact store has not started yet; if this persists, see kubectl describe pods -n ${namespace}`;
-    throw new StatusError(failure(503, noAgentReason, message), backoffMs);
+    throw new StatusError(failure(503, noAgentReason, message, causes({ NoAgent: runtime })), backoffMs);
   }
 }
 
@@ -160,7 +162,7 @@ export function withRetries<Request = UploadRequest, Response = UploadResponse>(
   hasRespondedBefore = false,
 ): typeof send {
   let hasResponded = hasRespondedBefore;
-  return async (request, signal) => {
+  const sendUntilHandled: typeof send = async (request, signal) => {
     for (const until = clock.monotonic() + retryForMs; ; ) {
       try {
         const response = await send(request, signal);
@@ -169,11 +171,17 @@ export function withRetries<Request = UploadRequest, Response = UploadResponse>(
       } catch (error) {
         const isBusy = error instanceof StatusError && [429, 502, 503, 504].includes(error.code);
         const isTransient = isBusy || (hasResponded && error instanceof TransportError);
-        if (!isTransient || clock.monotonic() >= until) throw error;
+        if (!isTransient || isNoAgent(error) || clock.monotonic() >= until) throw error;
       }
 
       await sleep(clock, backoffMs, signal);
       signal?.throwIfAborted();
     }
   };
+
+  return (request, signal) =>
+    awaitAgent({ clock }, () => sendUntilHandled(request, signal), signal).catch((error: unknown) => {
+      if (isNoAgent(error)) signal?.throwIfAborted();
+      throw error;
+    });
 }

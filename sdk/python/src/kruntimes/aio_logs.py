@@ -17,7 +17,7 @@ from .aio_transport import IDLE_TIMEOUT
 from .errors import KruntimesError, NoAgentError, NoClusterError
 from .functions import ApiServerFunctions
 from .models import LogLine
-from .retries import is_retryable
+from .retries import AgentWait, is_retryable
 
 LOG_PAUSES = (0.1, 0.5, 2, *[5] * 24)
 """The delays in seconds between attempts to reopen a log. They add up to two minutes, as in `krt logs`."""
@@ -58,13 +58,13 @@ def require_logs(api: AsyncApi) -> None:
 
 async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogLine]:
     require_logs(api)
-    cursor, failures, has_started = "start", 0, False
+    cursor, failures, has_started, agent_wait = "start", 0, False, AgentWait()
     while True:
         request = requests.logs(api.namespace, name, follow, cursor)
         is_open = False
         try:
             async with api.stream(request, IDLE_TIMEOUT) as response:
-                has_started, is_open, is_whole = True, True, True
+                has_started, is_open, is_whole, agent_wait = True, True, True, AgentWait()
                 async for page in pages_of(response, follow):
                     for line in filter(None, map(requests.log_line, page["items"])):
                         yield line
@@ -77,8 +77,12 @@ async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogL
                 # The Run is probably just quiet. Otherwise, the next request fails.
                 failures = 0
                 continue
-            may_recover = is_retryable(error) if has_started else isinstance(error, NoAgentError)
-            if not may_recover or failures == len(LOG_PAUSES):
+            if isinstance(error, NoAgentError):
+                if not agent_wait.continues(error):
+                    raise
+                await sleep(error.retry_after_seconds or 1.0)
+                continue
+            if not has_started or not is_retryable(error) or failures == len(LOG_PAUSES):
                 raise
             await sleep(LOG_PAUSES[failures])
             failures += 1

@@ -18,6 +18,7 @@ from .aio_concurrency import receive, sleep
 from .aio_objects import list_at
 from .errors import ArtifactNotReadableError, StatusError, TransportError, error_of
 from .requests import Request, request_reader, resource_path
+from .retries import AgentWait
 
 Object = Mapping[str, Any]
 
@@ -28,7 +29,8 @@ DATA, ERROR = 0, 1
 """The channels of the kubelet's protocol. Each message begins with its channel."""
 IDLE_SECONDS = 45
 MAX_HEAD = 64 * 1024
-READER_START_SECONDS = 120
+READER_RENEWAL_SECONDS = 300
+"""The request for a temporary Pod must not expire while the Pod waits for a node."""
 
 
 async def read_artifact(api: AsyncApi, ref: Object, holder: Mapping[str, str], start: int, attempt: int) -> AsyncGenerator[bytes, None]:
@@ -117,17 +119,17 @@ async def _readers(api: AsyncApi, ref: Object, skip_sandboxed: bool) -> list[Obj
             "create a Runtime with that artifactStore (replicas: 0 is enough)"
         )
     selector = f"kruntimes.io/runtime in ({','.join(runtimes)}),!kruntimes.io/isolation"
-    none, deadline = f"no Pod of Runtime {' or '.join(runtimes)} can serve the download", None
+    none, requested_at, wait = f"no Pod of Runtime {' or '.join(runtimes)} can serve the download", None, AgentWait()
     while True:
         pods = await list_at(api, resource_path(api.namespace, "pods", group="v1"), selector)
         agents = [pod for pod in _agents_among(pods) if _store_contains(_store_of(pod), ref)]
-        usable = list(filter(_is_ordinary, agents)) or ([] if skip_sandboxed or deadline else agents)
+        usable = list(filter(_is_ordinary, agents)) or ([] if skip_sandboxed or requested_at else agents)
         if usable:
             return usable
-        if deadline is None:
-            deadline = monotonic() + READER_START_SECONDS
+        if requested_at is None or monotonic() - requested_at > READER_RENEWAL_SECONDS:
+            requested_at = monotonic()
             await _start_reader(api, runtimes[0], none)
-        elif monotonic() >= deadline:
+        if not wait.continues(none):
             advice = f"see kubectl describe pods -n {api.namespace} -l kruntimes.io/runtime={runtimes[0]}"
             raise ArtifactNotReadableError(f"{none}, and the temporary Pod did not start; {advice}")
         await sleep(0.5)

@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from time import monotonic
 from typing import Any
 
 from .aio_api import AsyncApi
 from .aio_concurrency import sleep
 from .errors import StatusError
 from .requests import gateway_path, json_request, request_reader, resource_path
+from .retries import AgentWait
 from .source import upload_steps
 
 Object = dict[str, Any]
-
-UPLOAD_POD_TIMEOUT = 120
-"""How many seconds an upload waits for a Pod of a Runtime that has scaled to zero."""
 
 
 def upload_sender(api: AsyncApi, namespace: str, runtime: str) -> Callable[[Object], Awaitable[Object]]:
@@ -27,12 +24,12 @@ def upload_sender(api: AsyncApi, namespace: str, runtime: str) -> Callable[[Obje
 
 async def _send_to_api_server(api: AsyncApi, namespace: str, runtime: str, body: Object) -> Object:
     path = resource_path(namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
-    started = monotonic()
+    wait = AgentWait()
     while True:
         try:
             return dict(await api.json(json_request("POST", path, body)))
         except StatusError as error:
-            if error.reason != "NoAgent" or monotonic() - started >= UPLOAD_POD_TIMEOUT:
+            if error.reason != "NoAgent" or not wait.continues(f'Runtime "{runtime}" has no Pod that can accept the upload'):
                 raise
         await api.json(request_reader(namespace, runtime))
         await sleep(1.0)
