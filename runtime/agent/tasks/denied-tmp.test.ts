@@ -6,6 +6,7 @@ test.each([
   "PermissionError: [Errno 13] Permission denied: '/tmp/orders'",
   "Error: EACCES: permission denied, open '/tmp/orders'",
   "java.nio.file.AccessDeniedException: /tmp/orders",
+  "tmpfile: Permission denied",
   "(EE) Could not create lock file in /tmp/.tX99-lock",
 ])("a denied file in /tmp gets advice: %s", (line) => {
   expect(deniedTmpAdvice(`starting\n${line}\nmake: *** Error 1`)).toContain("$TMPDIR");

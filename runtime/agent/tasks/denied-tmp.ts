@@ -1,5 +1,5 @@
-/** The links in `/tmp/krt-*` lead to a GitHub job's own files. */
-const tmpPath = /(?<![\w.])\/tmp(?![\w.-]|\/krt-)/;
+/** The links in `/tmp/krt-*` lead to a GitHub job's own files. tmpfile(3) always uses /tmp. */
+const tmpPath = /(?<![\w.])\/tmp(?![\w.-]|\/krt-)|\btmpfile\b/;
 const denial = /denied|EACCES|not (create|open|write)|unable to/i;
 
 /** Returns advice if the output of a failed step shows that the step was denied access to /tmp. */
