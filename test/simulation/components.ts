@@ -142,13 +142,16 @@ export class Components {
           ...deps,
           layout,
           processes: this.#node.processesFor(proc),
-          directories: proc.guard("directories", {
-            make() {},
-            makeVolume: (path: string) => path,
-            publish() {},
-            remove: (path: string) => this.#node.remove(path),
-            list: async () => [...this.#node.pods.keys()],
-          }),
+          directories: {
+            ...proc.guard("directories", {
+              make() {},
+              publish() {},
+              remove: (path: string) => this.#node.remove(path),
+              list: async () => [...this.#node.pods.keys()],
+            }),
+            // A guarded method would return a promise.
+            makeVolume: (path) => path,
+          },
           logs: new PodLogs({ append() {} }, deps),
           agentEnv: {},
         }).start(signal);
