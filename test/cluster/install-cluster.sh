@@ -5,7 +5,8 @@
 #                               with ReadWriteOnce volumes and an empty registry, and prints shell commands that set the environment
 #   install-cluster.sh prepare-single-node
 #                               does the same without the nodes, the enforcement and the registry
-#   install-cluster.sh store-image  only loads the image of the included store, and prints its name
+#   install-cluster.sh store-image  only loads the image of the included store, also as localhost/kruntimes-store:test, and
+#                               prints its name
 #   install-cluster.sh restore  removes all of that, and everything that was installed in the meantime
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -136,6 +137,7 @@ case "$*" in
   store-image)
     build_store_image >&2
     import_image "$versitygw" >&2
+    ctr_ images tag --force "$versitygw" localhost/kruntimes-store:test >&2
     echo "$versitygw"
     ;;
   restore) restore >&2 ;;

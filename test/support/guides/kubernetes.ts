@@ -9,11 +9,11 @@ export interface Installation {
   readonly namespace: string;
 }
 
-/** Returns the tests in the order in which they must run, because one of them uninstalls kruntimes. */
+/** Returns the tests in the order in which they must run. */
 export function kubernetesBlockTests({ release, platformNamespace, namespace }: Installation): BlockTest[] {
   const inRelease = (block: string) =>
     block
-      .replace(/(upgrade|uninstall) kruntimes /, `$1 ${release} `)
+      .replace("upgrade kruntimes ", `upgrade ${release} `)
       .replace(/--namespace kruntimes\b/, `--namespace ${platformNamespace}`);
   const stuckRun = {
     apiVersion: "kruntimes.io/v1alpha1",
@@ -37,8 +37,6 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       page: "README.md",
       contains: "kubectl apply",
       replace: { "kubectl ": `kubectl -n ${namespace} ` },
-      // The controller must remove the run's workspace before a later test uninstalls kruntimes.
-      script: (block) => `${block}kubectl -n ${namespace} delete workflowrun greeting --cascade=foreground`,
       output: ".../greeting created\n.../greeting condition met\nHELLO, WORLD",
     },
     {
@@ -120,18 +118,6 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       script: (block) => `TAG=test\n${inRelease(block)}`,
       output: "STATUS: deployed",
     },
-    {
-      page: "docs/operations/installation.md",
-      contains: "helm uninstall",
-      script: (block) => `kubectl -n ${namespace} delete runs,runtimes --all\n${inRelease(block).trim()} --wait`,
-      output: "...uninstalled",
-    },
-    {
-      page: "docs/operations/installation.md",
-      contains: "kubectl delete crd",
-      replace: { "part-of=kruntimes": "part-of=kruntimes --dry-run=server" },
-      output: '..."runs.kruntimes.io" deleted...',
-    },
   ];
 }
 
@@ -149,6 +135,11 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
     page: "docs/operations/installation.md",
     contains: "helm test",
     reason: "test/extended/cluster/install.test.ts runs this block",
+  },
+  {
+    page: "docs/operations/installation.md",
+    contains: "kubectl delete crd",
+    reason: "test/extended/cluster/install-defaults.test.ts runs this block",
   },
   {
     page: "docs/getting-started/install-krt.md",
