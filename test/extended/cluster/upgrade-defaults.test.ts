@@ -6,7 +6,7 @@ import { connect } from "#sdk/index.ts";
 import { openEmptyCluster } from "#test/cluster/empty-cluster.ts";
 import { podsOf } from "#test/cluster/platform.ts";
 import { script } from "#test/cluster/setup.ts";
-import { adminClient, helm, testNamespace } from "#test/cluster/support.ts";
+import { adminClient, helm, testNamespace, untilDeleted } from "#test/cluster/support.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 import { root } from "#test/integration/support/krt.ts";
 import { startLiveWork } from "#test/support/live-work.ts";
@@ -119,14 +119,16 @@ describe.runIf(ownCluster)("an upgrade from the last release", { timeout: 1_800_
     await shell.run(`helm install runtimes '${checkout}'/${chart} ${images} ${small}`);
     await shell.run(`kubectl wait runtime/bash -n ${namespace} --for=condition=Ready --timeout=5m`);
     const before = await bash();
+    const [oldPod = expect.unreachable()] = await podsOf(adminClient(), namespace, "bash");
 
     await shell.run(`helm upgrade runtimes ${chart} --reuse-values`);
     expect(await bash()).toEqual(before);
 
     await shell.run(`helm upgrade runtimes ${chart} --reset-then-reuse-values --set artifacts.storageClassName=none`);
     expect(await bash()).toHaveProperty("artifactStore");
-    await shell.run(`kubectl wait runtime/bash -n ${namespace} --for=condition=Ready --timeout=5m`);
+    await untilDeleted(adminClient(), pods, oldPod.metadata);
     const work = await startLiveWork(namespace);
     await work.finish();
+    expect(await shell.run(`kubectl get pvc/store-runtimes -n ${namespace}`)).toContain("Pending");
   });
 });
