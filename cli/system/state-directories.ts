@@ -3,7 +3,6 @@ import { mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { maxSocketRoot } from "#local/node/layout.ts";
-import { abandonedVolumes } from "#local/node/linked-volumes.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { StateDirectories } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -33,16 +32,13 @@ export const systemStateDirectories: StateDirectories = {
     });
   },
   async remove(path) {
-    const options = { recursive: true, force: true, maxRetries: 3 };
-    await rm(path, options);
-    await Promise.allSettled(abandonedVolumes().map((volume) => rm(volume, options)));
+    await rm(path, { recursive: true, force: true, maxRetries: 3 });
+    await (await import("#local/node/linked-volumes.ts")).removeAbandonedVolumes();
   },
   removeOnAbruptExit(path) {
     const remove = () => {
       try {
-        const options = { recursive: true, force: true, maxRetries: 5, retryDelay: 20 };
-        rmSync(path, options);
-        for (const volume of abandonedVolumes()) rmSync(volume, options);
+        rmSync(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
       } catch {
         // Processes of terminating Pods may still be writing to the directory.
         process.stderr.write(`krt: ${path} could not be removed\n`);

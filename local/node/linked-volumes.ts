@@ -14,6 +14,7 @@ import {
   symlinkSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { openSystemFiles } from "#files/system-files.ts";
 import { tryOrUndefined, unlessErrno } from "#util/fallback.ts";
 
 const parent = "/var/tmp";
@@ -43,11 +44,19 @@ export function makeVolume(path: string): string {
   return volume;
 }
 
-/** Returns this user's directories in /var/tmp whose Pod or state directory has been deleted. */
-export function abandonedVolumes(): string[] {
+/** Deletes this user's volumes in /var/tmp whose Pod or state directory has been deleted. */
+export async function removeAbandonedVolumes(): Promise<void> {
   const names = tryOrUndefined(() => readdirSync(parent)) ?? [];
   const holders = names.filter((name) => name.startsWith(prefix)).map((name) => join(parent, name));
-  return holders.filter((holder) => tryOrUndefined(() => isAbandoned(holder)));
+  // Another cluster may be deleting the same volumes, and the next call deletes what remains.
+  await Promise.allSettled(holders.filter((holder) => tryOrUndefined(() => isAbandoned(holder))).map(removeHolder));
+}
+
+/** The back link is deleted last, because it marks the holder as abandoned. */
+async function removeHolder(holder: string): Promise<void> {
+  const files = await openSystemFiles(holder);
+  await files.remove(join(holder, basename(readlinkSync(join(holder, backLink)))));
+  rmSync(holder, { recursive: true });
 }
 
 function isAbandoned(holder: string): boolean {

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { abandonedVolumes, makeVolume } from "./linked-volumes.ts";
+import { makeVolume, removeAbandonedVolumes } from "./linked-volumes.ts";
 import type { Directories } from "./node.ts";
 
 /** Real directories that only their owner can access. */
@@ -21,8 +21,7 @@ export const systemDirectories: Directories = {
   makeVolume,
   async remove(path) {
     await rm(path, { recursive: true, force: true });
-    // Another cluster may be deleting the same volumes, and the next call deletes what remains.
-    await Promise.allSettled(abandonedVolumes().map((volume) => rm(volume, { recursive: true, force: true })));
+    await removeAbandonedVolumes();
   },
   // Like the kubelet, writes the current values to a directory and then replaces a link to it.
   publish(path, values) {
