@@ -71,6 +71,12 @@ test("Maven and Gradle use the job's home, even if the workflow sets their optio
   ).toBe(`-Duser.home=${job.home} -Xmx1g ${job.home}/.gradle mirror`);
 });
 
+test("the JVM keeps the executor's temporary directory, even if the workflow sets its options", async () => {
+  const job = testJob({ env: { JAVA_TOOL_OPTIONS: '-Djava.io.tmpdir="/own" -Xmx1g' } });
+  const { log } = await job.step({ run: "printenv JAVA_TOOL_OPTIONS", env: { JAVA_TOOL_OPTIONS: "-Xmx2g" } });
+  expect(log.trim()).toBe('-Djava.io.tmpdir="/own" -Xmx2g');
+});
+
 test("an image's virtual environment stays unchanged, and its programs find the job's packages", async () => {
   const env = { PATH: "" };
   const job = testJob({ env });

@@ -126,3 +126,10 @@ export function jvmHomeVariables(directories: JobDirectories, env: Environment):
   const missing = jvmOptions.filter((name) => !env[name]?.includes("-Duser.home="));
   return Object.fromEntries(missing.map((name) => [name, `-Duser.home=${home} ${env[name] ?? ""}`.trim()]));
 }
+
+/** Keeps the temporary directory that the executor has given the JVM, if the job sets its own `JAVA_TOOL_OPTIONS`. */
+export function jvmTmpVariables(inherited: Environment, env: Environment): Record<string, string> {
+  const [property] = /^-Djava\.io\.tmpdir="[^"]*"/.exec(inherited.JAVA_TOOL_OPTIONS ?? "") ?? [];
+  const options = env.JAVA_TOOL_OPTIONS ?? "";
+  return property === undefined || options.includes(property) ? {} : { JAVA_TOOL_OPTIONS: `${property} ${options}` };
+}

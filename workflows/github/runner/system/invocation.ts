@@ -7,7 +7,7 @@ import type { StepRecord } from "../job-state.ts";
 import { defaultVariables, type StepScope } from "../scope.ts";
 import { StepError } from "../step-error.ts";
 import { mapValues, outsideText, setMember, stringOf, type Text } from "../text.ts";
-import { homeVariables, jvmHomeVariables } from "./homes.ts";
+import { homeVariables, jvmHomeVariables, jvmTmpVariables } from "./homes.ts";
 import type { Job } from "./job.ts";
 import { runProcess } from "./process.ts";
 import { toolchainVariables, withGlobalPackages } from "./toolchains.ts";
@@ -81,6 +81,7 @@ export class Invocation implements CommandEffects {
     return {
       ...env,
       ...(hasOwnHomes && jvmHomeVariables(directories, env)),
+      ...jvmTmpVariables(inherited, env),
       PATH: request.native ? path : withGlobalPackages(directories, path),
     };
   }

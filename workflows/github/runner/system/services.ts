@@ -12,7 +12,6 @@ import { scriptOf } from "../values/script.ts";
 import type { Job } from "./job.ts";
 import { findProgram, runProcess } from "./process.ts";
 import { isListening, ServiceLocks } from "./service-locks.ts";
-import { shortDirectory } from "./short-directory.ts";
 
 const readyTimeoutMs = 120_000;
 
@@ -129,7 +128,8 @@ async function startService(job: Job, service: Service, placement: Placement, si
   const { path, hostPorts, locks } = placement;
   const health = service.health && scriptOf(service.health, "sh");
   const [port = ""] = hostPorts;
-  const directory = mkdtempSync(`${shortDirectory(job.directories) ?? job.directories.job}/service-`);
+  // The Run's TMPDIR is short enough for sockets, and is not saved with the job.
+  const directory = mkdtempSync(`${job.inherited.TMPDIR ?? job.directories.job}/service-`);
   const env = {
     ...job.inherited,
     ...service.env,
