@@ -243,7 +243,7 @@ spec:
                         pattern: ^(?:Use the name of an image, or the start of a name followed by an asterisk.){0}([A-Za-z0-9][-\w.:/@]*\*?|\*)$
                         maxLength: 512
                     maxResources:
-                      description: Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that an isolated job can request for its Pod. A job cannot change a resource that is not listed.
+                      description: Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that an isolated job can request for its Pod. Each amount defaults to `autoscaling.maxResources`. A job cannot change a resource that neither field lists.
                       type: object
                       maxProperties: 8
                       additionalProperties:

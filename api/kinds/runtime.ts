@@ -488,7 +488,7 @@ export const RuntimeSpec = Type.Object(
             }),
           ),
           maxResources: ResourceList(
-            "Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that an isolated job can request for its Pod. A job cannot change a resource that is not listed.",
+            "Largest amounts of `cpu`, `memory` and devices, such as `nvidia.com/gpu`, that an isolated job can request for its Pod. Each amount defaults to `autoscaling.maxResources`. A job cannot change a resource that neither field lists.",
           ),
           allowSudo: Type.Optional(
             Type.Boolean({

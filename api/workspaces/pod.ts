@@ -33,6 +33,11 @@ export function isImageAllowed(image: string, allowed: readonly string[] = []): 
   });
 }
 
+const maxResourcesOf = ({ autoscaling, isolatedPods }: Runtime["spec"]) => ({
+  ...autoscaling?.maxResources,
+  ...isolatedPods?.maxResources,
+});
+
 /**
  * Returns why the Runtime cannot create the Pod, or undefined if it can.
  *
@@ -60,7 +65,7 @@ export function whyPodIsRejected(
       return `the template of ${runtime} already has a container named ${servicePrefix}${name}; rename the service`;
   }
 
-  const maximums = new Map(Object.entries(spec.isolatedPods?.maxResources ?? {}));
+  const maximums = new Map(Object.entries(maxResourcesOf(spec)));
   const capacity = new Map(Object.entries(isolatedCapacityOf(spec) ?? {}));
   for (const [name, quantity] of Object.entries(requests)) {
     const allowed = amountOf(name, maximums.get(name) ?? capacity.get(name) ?? 0) ?? 0;
@@ -80,7 +85,7 @@ export function customPodOf(
   { spec }: Runtime,
 ): WorkspacePod | undefined {
   const sizes = Object.entries(requests).filter(
-    ([name, quantity]) => Object.hasOwn(spec.isolatedPods?.maxResources ?? {}, name) && amountOf(name, quantity) !== 0,
+    ([name, quantity]) => Object.hasOwn(maxResourcesOf(spec), name) && amountOf(name, quantity) !== 0,
   );
   if (sizes.length > 0) return { ...containers, requests: Object.fromEntries(sizes) };
   return Object.keys(containers).length > 0 ? containers : undefined;

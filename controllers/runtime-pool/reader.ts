@@ -7,6 +7,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { agentVersionOf, currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import { podContainers, podVolumes } from "#api/runtimes/pod-layout.ts";
+import { devicesOf } from "#controllers/pods.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { storeAccess, storeOfPod } from "#stores/descriptors.ts";
@@ -71,10 +72,5 @@ export function readerTemplate(pool: PodTemplateSpec): PodTemplateSpec {
  * The admission plugin ExtendedResourceToleration lets a Pod that requests a device onto the nodes that are tainted for
  * it. The reader has the pool's node selector, so it needs the same tolerations.
  */
-function deviceTolerations({ spec: { initContainers = [], containers } }: PodTemplateSpec) {
-  // Kubernetes requires a limit for each extended resource, whose name has a domain.
-  const limited = [...initContainers, ...containers].flatMap(({ resources }) => Object.keys(resources?.limits ?? {}));
-  return [...new Set(limited)]
-    .filter((name) => name.includes("/"))
-    .map((key) => ({ key, operator: "Exists", effect: "NoSchedule" }));
-}
+const deviceTolerations = ({ spec }: PodTemplateSpec) =>
+  devicesOf(spec).map((key) => ({ key, operator: "Exists", effect: "NoSchedule" }));

@@ -19,6 +19,7 @@ test.each([
   ["tool --out='/tmp/${{ run.attempt }}'", true],
   ['tool "${OUT:-/tmp/out}"', true],
   ["tool sqlite:////tmp/orders.db", true],
+  ["# Do not write to /tmp.\ntrue", false],
   ['mktemp "${TMPDIR:-/tmp}/XXXX"', false],
   ["mkdir build/tmp ./tmp ~/tmp $HOME/tmp ${HOME}/tmp $(pwd)/tmp /var/tmp /tmpfs", false],
 ])("the script %j names /tmp: %s", (run, isNamed) => {
@@ -33,6 +34,12 @@ test("a job's variables and matrix count for that job, and the workflow's variab
   };
   expect(jobsThatNameTmp({ jobs }).sort()).toEqual(["matrix", "variable"]);
   expect(jobsThatNameTmp({ jobs, env: { OUT: "/tmp/out" } })).toHaveLength(3);
+});
+
+test("an input's default counts, but not its description", () => {
+  const jobs = { a: job("true") };
+  expect(jobsThatNameTmp({ jobs, inputs: { out: { default: "/tmp/out" } } })).toEqual(["a"]);
+  expect(jobsThatNameTmp({ jobs, inputs: { out: { description: "For example, /tmp/out" } } })).toEqual([]);
 });
 
 test("a GitHub job can name /tmp in the inputs of an action", () => {

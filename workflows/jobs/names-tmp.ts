@@ -3,10 +3,14 @@ import type { JobPlan, WorkflowPlan } from "../plan.ts";
 /** Matches the path /tmp, but not `build/tmp`, `$HOME/tmp` or the unused default of `${TMPDIR:-/tmp}`. */
 const tmpPath = /(?<![\w.~*)}]|TMPDIR:?-)\/tmp(?![\w.-])/;
 
+const commentLines = /^\s*(#|\/\/).*/gm;
+/** These keys hold text for people. */
+const labelKeys = new Set(["name", "firstLine", "description", "message", "run-name"]);
+
 /** Every reconcile asks again, and the instances of a matrix share their parts. */
 const results = new WeakMap<object, boolean>();
 
-/** Whether /tmp appears in a job's steps, Actions, variables or matrix, or in its workflow's variables or inputs. */
+/** Whether /tmp appears in a job's steps, Actions, variables or matrix, or in its workflow's variables or default inputs. */
 export function namesTmp(job: JobPlan, { env, inputs, github }: WorkflowPlan): boolean {
   const parts = [job.work, job.env, job.strategy, job.github, env, inputs, github?.workflow];
   return parts.some((part) => {
@@ -17,7 +21,8 @@ export function namesTmp(job: JobPlan, { env, inputs, github }: WorkflowPlan): b
 }
 
 function containsTmp(value: unknown): boolean {
-  if (typeof value === "string") return tmpPath.test(value);
+  if (typeof value === "string") return tmpPath.test(value.replace(commentLines, ""));
   if (typeof value !== "object" || value === null) return false;
-  return (value instanceof Map ? [...value.values()] : Object.values(value)).some(containsTmp);
+  if (value instanceof Map) return value.values().some(containsTmp);
+  return Object.entries(value).some(([key, member]) => !labelKeys.has(key) && containsTmp(member));
 }

@@ -219,6 +219,8 @@ test("without a ceiling, a job can request only what the template provides", asy
 });
 
 const usesTmp = { steps: [{ run: "sort orders > /tmp/orders" }] };
+const gpuContainer = { name: "runtime", image: "cuda", resources: { limits: { "example.com/gpu": 1 } } };
+const withGpu = { template: { spec: { containers: [gpuContainer] } } };
 
 test.each<[string, Partial<JobSpec>, Partial<RuntimeSpec>, string, string | undefined]>([
   ["does not name /tmp", {}, {}, "RuntimePodLocal", "true"],
@@ -226,6 +228,7 @@ test.each<[string, Partial<JobSpec>, Partial<RuntimeSpec>, string, string | unde
   ["names /tmp and has a service", { ...usesTmp, services: { db: { image: "mysql" } } }, {}, "DedicatedPod", undefined],
   ["names /tmp and rejects isolation", { ...usesTmp, isolation: "None" }, {}, "RuntimePodLocal", "true"],
   ["names /tmp and cannot get an isolated Pod", usesTmp, { isolatedPods: { max: 0 } }, "RuntimePodLocal", "true"],
+  ["names /tmp on a Runtime whose Pods hold a device", usesTmp, withGpu, "RuntimePodLocal", "true"],
   ["names /tmp on a Runtime without confinement", usesTmp, { confinement: "Disabled" }, "RuntimePodLocal", undefined],
 ])("a job that %s gets the right kind of Pod and access to /tmp", async (_, job, change, mode, deniesTmp) => {
   const { plane, submit } = await start();
@@ -239,4 +242,20 @@ test.each<[string, Partial<JobSpec>, Partial<RuntimeSpec>, string, string | unde
   expect(workspaces.items.map(({ spec }) => [spec.mode, spec.pod])).toEqual([[mode, undefined]]);
   const { items } = await plane.client.of(runs).list({ namespace });
   expect(items.map(({ metadata }) => metadata.annotations?.[annotations.denyTmp])).toEqual([deniesTmp]);
+});
+
+test("a job that names /tmp gets the size that it would have on a shared Pod", async () => {
+  const { plane, submit } = await start();
+  const spec = {
+    isolatedPods: { defaultForJobs: false, maxResources: null },
+    autoscaling: { maxReplicas: 2, maxResources: { cpu: 4, memory: "8Gi" } },
+    defaultJobRequests: { memory: "4Gi" },
+  };
+  await plane.client.of(runtimes).patch({ name: "ci", namespace }, { spec });
+  await plane.elapse(1000);
+  await submit({ ...usesTmp, resources: { requests: { cpu: 2 } } });
+  await plane.elapse(1000);
+
+  const set = (await plane.client.of(replicaSets).list({ namespace })).items.find(reservationOf);
+  expect(set?.spec.template.spec.containers[0]?.resources?.requests).toEqual({ cpu: "2", memory: "4Gi" });
 });

@@ -1,6 +1,7 @@
 /** Decides whether a job gets an isolated Pod, and which containers and size that Pod has. */
 
 import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
+import type { Quantities } from "#api/kubernetes/quantity.ts";
 import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { evaluateRequests } from "#workflows/compile/resources.ts";
@@ -27,8 +28,9 @@ export function planJobPod(context: JobContext, runtime: string): JobPod {
   if (!getsOwnPod(context, runtime)) return { ok: true };
   if (!context.hasContainers) return { ok: true, pod: {} };
 
-  const size = Object.keys(requests).length > 0 ? { requests } : {};
-  if (!isIsolatedOn(context, runtime)) return { ok: true, pod: size };
+  // A job that is isolated only for /tmp gets the size that it would have on a shared Pod.
+  const defaults = context.runtimeOf(runtime)?.spec.defaultJobRequests;
+  if (!isIsolatedOn(context, runtime)) return { ok: true, pod: sizeOf({ ...defaults, ...requests }) };
 
   const image = containerOf(context)?.image;
   const scope = jobScope(context);
@@ -43,13 +45,15 @@ export function planJobPod(context: JobContext, runtime: string): JobPod {
       pod: {
         ...(image && { image }),
         ...(declared.length > 0 && { services: declared }),
-        ...size,
+        ...sizeOf(requests),
       },
     };
   } catch (error) {
     return { ok: false, message: errorMessage(error) };
   }
 }
+
+const sizeOf = (requests: Quantities): WorkspacePod => (Object.keys(requests).length > 0 ? { requests } : {});
 
 /** The containers of a Pod share its host names and ports. */
 function checkServices(services: readonly JobService[]): void {

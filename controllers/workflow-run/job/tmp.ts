@@ -3,8 +3,11 @@
  * that names /tmp gets an isolated Pod, and the other jobs cannot use files there.
  */
 
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { confinementOf } from "#api/runtimes/confinement.ts";
 import { isolatedPodsOf } from "#api/runtimes/spec.ts";
+import { devicesOf } from "#controllers/pods.ts";
+import type { PodSpec } from "#kube/builtin.ts";
 import { namesTmp } from "#workflows/jobs/names-tmp.ts";
 import { chainOf } from "#workflows/plan.ts";
 import type { JobContext } from "./context.ts";
@@ -19,5 +22,13 @@ export function protectsTmp({ hasContainers, runtimeOf }: JobContext, runtime: s
 export function needsOwnTmp(context: JobContext, runtime: string): boolean {
   const { job, plan, runtimeOf } = context;
   if (!protectsTmp(context, runtime) || chainOf(job)?.isolation !== undefined) return false;
-  return isolatedPodsOf(runtimeOf(runtime)?.spec ?? {}).max > 0 && namesTmp(job, plan);
+
+  const spec = runtimeOf(runtime)?.spec;
+  return spec !== undefined && namesTmp(job, plan) && canAddPod(spec);
+}
+
+/** The shared Pods may hold all devices of the cluster, so a job could wait forever for another Pod. */
+function canAddPod(spec: RuntimeSpec): boolean {
+  const pod = spec.template.spec as PodSpec;
+  return devicesOf(pod).length === 0 && pod.resourceClaims === undefined && isolatedPodsOf(spec).max > 0;
 }

@@ -1,7 +1,7 @@
 /** Decides which programs share a Landlock domain, and for how long. */
 import { type ExecuteRequest, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import type { Domain, Landlock } from "./landlock.ts";
-import { mountsInTmp, type OpenPath, type SharedPaths, withDirectories } from "./paths.ts";
+import { type OpenPath, openMountsInTmp, type SharedPaths, withDirectories } from "./paths.ts";
 
 interface AttemptDomain {
   readonly attempt: string;
@@ -12,7 +12,8 @@ interface AttemptDomain {
 export class Domains {
   readonly #landlock: Landlock;
   readonly #shared: SharedPaths;
-  readonly #mountsInTmp = mountsInTmp();
+  /** Opened on first use. They stay open, because a container's mounts do not change. */
+  #mountsInTmp: readonly OpenPath[] | undefined;
   readonly #attempts = new Map<string, AttemptDomain>();
   /** These domains restrict only signals, so that a step can stop a server that an earlier step of its job started. */
   readonly #owners = new Map<string, Domain>();
@@ -39,10 +40,8 @@ export class Domains {
     if (known !== undefined) return known.domain;
 
     const parent = owner === undefined ? undefined : this.#ownerDomain(owner);
-    const shared = this.#shared
-      .current()
-      .map((entry): OpenPath => (deniesTmp && entry.path === "/tmp" ? { ...entry, access: "NoFiles" } : entry));
-    const domain = withDirectories([...allowedPaths, ...(deniesTmp ? this.#mountsInTmp : [])], (ownPaths) =>
+    const shared = deniesTmp ? this.#sharedWithoutTmp() : this.#shared.current();
+    const domain = withDirectories(allowedPaths, (ownPaths) =>
       withDirectories(readOnlyPaths, (opened) => {
         const readOnly = opened.map((path): OpenPath => ({ ...path, access: "ReadOnly" }));
         return this.#landlock.createDomain([...shared, ...ownPaths, ...readOnly], parent);
@@ -50,6 +49,12 @@ export class Domains {
     );
     this.#attempts.set(key, { attempt, owner, domain });
     return domain;
+  }
+
+  #sharedWithoutTmp(): readonly OpenPath[] {
+    this.#mountsInTmp ??= openMountsInTmp();
+    const restrict = (entry: OpenPath): OpenPath => (entry.path === "/tmp" ? { ...entry, access: "NoFiles" } : entry);
+    return [...this.#shared.current().map(restrict), ...this.#mountsInTmp];
   }
 
   #ownerDomain(owner: string): Domain {

@@ -33,12 +33,17 @@ export function withDirectories<T>(paths: readonly string[], use: (opened: reado
   }
 }
 
-/** Returns the directories that are mounted below /tmp, such as the volumes of the Pod template. */
-export function mountsInTmp(): string[] {
-  const mountPoints = readFileSync("/proc/self/mountinfo", "utf8")
-    .split("\n")
-    .map((line) => line.split(" ")[4] ?? "");
-  return mountPoints.filter((path) => path.startsWith("/tmp/") && tryOrUndefined(() => statSync(path).isDirectory()));
+/** Returns nothing if the path was just removed. */
+function openIfPresent(path: string): OpenPath[] {
+  const fd = tryOrUndefined(() => open(path));
+  return fd === undefined ? [] : [{ path, fd, isDirectory: fstatSync(fd).isDirectory() }];
+}
+
+/** Opens the mounts below /tmp, such as the volumes of the Pod template. */
+export function openMountsInTmp(): OpenPath[] {
+  const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
+  const mountPoints = mounts.map((line) => line.split(" ")[4] ?? "");
+  return mountPoints.filter((path) => path.startsWith("/tmp/")).flatMap(openIfPresent);
 }
 
 const ancestorsOf = (path: string): string[] => (path === "/" ? [] : [dirname(path), ...ancestorsOf(dirname(path))]);
@@ -69,8 +74,7 @@ export class SharedPaths {
       const path = join(entry.parentPath, entry.name);
       if (entry.isSymbolicLink() || this.#excluded.includes(path) || this.#ancestors.includes(path)) continue;
 
-      const fd = tryOrUndefined(() => open(path)); // it was just removed
-      if (fd !== undefined) this.#opened.push({ path, fd, isDirectory: fstatSync(fd).isDirectory() });
+      this.#opened.push(...openIfPresent(path));
     }
 
     this.#version = version;
