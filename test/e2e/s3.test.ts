@@ -33,6 +33,8 @@ test.runIf(ownCluster)(
     const [repository, tag] = image("kruntimes-bash").split(/:(?=[^/:]*$)/);
     const bash = {
       replicas: 1,
+      // The test scales the pool to zero, which autoscaling would do only after the idle timeout.
+      autoscaling: { enabled: false },
       image: { repository, tag, pullPolicy: "IfNotPresent" },
       resources: { requests: { cpu: "10m" } },
     };
