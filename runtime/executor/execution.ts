@@ -50,7 +50,7 @@ export interface ExecutionDeps extends KillDeps {
   readonly background: Background;
   readonly tags: ProcessTags;
   readonly confinement?: Confinement | undefined;
-  /** Absent with confinement, because a shim is resolved outside the Run's restrictions. */
+  /** Absent if every shim must run. */
   readonly shims?: Shims | undefined;
   /** Present only on a local cluster. */
   readonly shortenTmp?: (tmp: string) => string;

@@ -124,6 +124,10 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     sampler: new ProcessSampler(socketPath, tags, watchdog?.renew),
     disk,
   });
+  const localTmpPrefix = containerEnv.KRUNTIMES_TMP_PREFIX;
+  // A shim is resolved outside the Run's restrictions. On a local cluster, a Run could leave them anyway, because it
+  // can read the cluster's token.
+  const canBypassShims = confinement?.domains === undefined || Boolean(localTmpPrefix);
   const deps: ExecutionDeps = {
     accounts,
     clock,
@@ -138,10 +142,8 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     background,
     tags,
     confinement,
-    shims: confinement?.domains === undefined ? new Shims(containerEnv) : undefined,
-    ...(containerEnv.KRUNTIMES_TMP_PREFIX && {
-      shortenTmp: tmpShortener(systemLinks(containerEnv.KRUNTIMES_TMP_PREFIX)),
-    }),
+    shims: canBypassShims ? new Shims(containerEnv) : undefined,
+    ...(localTmpPrefix && { shortenTmp: tmpShortener(systemLinks(localTmpPrefix)) }),
   };
   const executions = new Executions(bootId, deps);
   const found = await executions.clearPredecessors();

@@ -3,10 +3,17 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { landlockAbis } from "#api/runtimes/confinement.ts";
 import { findProgram } from "#runtime/executor/interpreter.ts";
 import { type RunningExecutor, startExecutor } from "#runtime/executor/main.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { directChannel } from "#runtime/link/direct-channel.ts";
+import { grpcChannel } from "#runtime/link/grpc-channel.ts";
+import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
+import { landlockAbi } from "#runtime/testing/landlock.ts";
+import { startTestExecutor } from "#runtime/testing/test-executor.ts";
+import { systemClock } from "#system/clock.ts";
 
 const pyenv = findProgram("pyenv", process.env.PATH) ?? "";
 
@@ -68,6 +75,30 @@ describe.skipIf(pyenv === "")("with pyenv's shim as python3", () => {
     expect([await step(workingDir, env), await step(workingDir, env)]).toEqual([first, first]);
     return first.python;
   }
+
+  test.runIf(landlockAbi >= landlockAbis.files).each([
+    ["on Kubernetes runs the shim for every step", {}, 4],
+    ["on a local cluster bypasses the shim", { KRUNTIMES_TMP_PREFIX: "/tmp/krt-shims-" }, 2],
+  ])("a confined executor %s", async (_, env, expectedCalls) => {
+    const pod = newProject();
+    for (const name of ["workspace", "socket"]) mkdirSync(`${pod}/${name}`);
+    const confinement = { mode: "Required", workspaceRoot: `${pod}/workspace` } as const;
+    const socket = `${pod}/socket/s`;
+    const confined = await startTestExecutor(socket, { command: ["python3"], confinement }, { PATH: path, ...env });
+    onTestFinished(async () => void (await confined.end("SIGTERM")));
+    const remote = new RemoteExecutor(directChannel(socket, grpcChannel(socket), systemClock));
+    onTestFinished(() => remote.close());
+    const { bootId } = await remote.health();
+
+    writeFileSync(`${root}/calls`, "");
+    for (const runUid of ["a", "b", "c", "d"]) {
+      const id = { runUid, attempt: 1 };
+      await remote.execute({ ...id, bootId, workingDir: root, script: `${directory}/script`, args: [], env: {} });
+      expect(exitOf(await eventsOf(remote, id))).toMatchObject({ exitCode: 0 });
+    }
+
+    expect(shimCalls()).toBe(expectedCalls);
+  });
 
   test("later steps and jobs get the same interpreter and variables without running the shim", async () => {
     expect(await pythonIn(newProject())).toBe(pythonOf("3.1.0"));
