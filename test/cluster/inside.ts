@@ -80,7 +80,7 @@ export function safeToEvict(runtime: New<Runtime>): New<Runtime> {
 }
 
 /** A script line that blocks until {@link releaseHeld} is called. */
-export const held = "until [ -e /tmp/released ]; do sleep 0.1; done";
+export const held = "until [ -e /var/tmp/released ]; do sleep 0.1; done";
 
 /** Releases the scripts that are {@link held} in a Pod. */
-export const releaseHeld = (pod: PodRef): Promise<string> => inPod(pod, "touch /tmp/released");
+export const releaseHeld = (pod: PodRef): Promise<string> => inPod(pod, "touch /var/tmp/released");

@@ -92,7 +92,7 @@ const shortSteps = 50;
 
 /** Starts three jobs that stay busy until the returned function is called. That function checks their results. */
 async function startJobs(round: string): Promise<() => Promise<JobStatus[]>> {
-  const pause = `for _ in {1..15}; do [ -e /tmp/${round} ] || sleep 1; done`;
+  const pause = `for _ in {1..15}; do [ -e /var/tmp/${round} ] || sleep 1; done`;
   const counting = (prepare: string, file: string, work: string, check: string) => [
     step("prepare", prepare),
     ...Array.from({ length: shortSteps }, (_, index) =>
@@ -127,7 +127,7 @@ async function startJobs(round: string): Promise<() => Promise<JobStatus[]>> {
     // This only saves time, so a Pod that has just ended does not matter.
     await Promise.allSettled(
       (await podsOf(client, namespace, runtime)).map(({ metadata: { name } }) =>
-        inPod({ namespace, name }, `touch /tmp/${round}`),
+        inPod({ namespace, name }, `touch /var/tmp/${round}`),
       ),
     );
     return Promise.all(names.map(expectEachStepOnce));
