@@ -210,3 +210,52 @@ testCombinations(
     };
   },
 );
+
+const container = { name: "runtime", image: "bash" };
+const podSpecs = {
+  "no device": { containers: [container] },
+  "a CPU limit": { initContainers: [container], containers: [{ ...container, resources: { limits: { cpu: 1 } } }] },
+  "a device": { containers: [{ ...container, resources: { limits: { "example.com/gpu": 1 } } }] },
+  "a claim": { containers: [container], resourceClaims: [{ name: "gpu" }] },
+};
+
+// Only a job on a shared Pod joins the queue. The ports of its services can be equal, because they are not containers.
+testCombinations(
+  "whether a job gets an isolated Pod because it names /tmp",
+  {
+    path: ["/tmp", "$TMPDIR"],
+    isolation: [undefined, "None"],
+    pod: namesOf(podSpecs),
+    limit: ["default", "none"],
+    confinement: ["BestEffort", "Disabled"],
+    hasContainers: booleans,
+  },
+  ({ path, isolation, pod, limit, confinement, hasContainers }) => {
+    const [declared] = services["the same port"];
+    const build: JobSpec = { ...plain, env: { OUT: path }, services: declared, ...(isolation && { isolation }) };
+    const runtime = runtimeWith({
+      confinement,
+      template: { spec: podSpecs[pod] },
+      ...(limit === "none" && { isolatedPods: { max: 0 } }),
+    });
+    const unbound = ownedWorkspace("unbound", { spec: { bindingMode: "WaitForFirstRun" } });
+
+    const canAddPod = limit !== "none" && pod !== "a device" && pod !== "a claim";
+    const isIsolated = path === "/tmp" && !isolation && canAddPod && confinement !== "Disabled" && hasContainers;
+    return {
+      status: waiting,
+      objects: {
+        plan: compiled({ jobs: { build } }),
+        jobs: queuedJobs,
+        observed: {
+          hasContainers,
+          runs: new Map(queuedRuns),
+          firstSeenTimes: new Map([["child", now - 500]]),
+          workspaces: new Map([["unbound", unbound]]),
+          runtimeOf: () => runtime,
+        },
+      },
+      reports: { CANNOT_START: false, BACKLOG_SEEN: !isIsolated && { backlog: 1, inGroup: false } },
+    };
+  },
+);
