@@ -129,7 +129,8 @@ test("the kubelet evicts a Pod whose workspace exceeds its sizeLimit, and its Ru
 }, async () => {
   const client = adminClient();
   await using namespace = await testNamespace("pressure");
-  await readyRuntime(client, bashRuntime(namespace.name, { workspace: { emptyDir: { sizeLimit: "10Mi" } } }));
+  const workspace = { emptyDir: { sizeLimit: "10Mi" } };
+  await readyRuntime(client, bashRuntime(namespace.name, { workspace, confinement: "Disabled" }));
   const fits = await client.of(runs).create(bashRun(namespace.name, "fits", "head -c 1M /dev/zero >file"));
   expect((await finished(client, fits)).status?.phase).toBe("Succeeded");
   const quiet = await client.of(runs).create(bashRun(namespace.name, "quiet", "sleep 600"));

@@ -249,7 +249,8 @@ const losses: Record<string, Loss> = {
     run: "Failed",
   },
   "is evicted by the kubelet": {
-    change: { workspace: { emptyDir: { sizeLimit: "10Mi" } } },
+    // The file is outside the Run's directories, so that only the kubelet notices it.
+    change: { workspace: { emptyDir: { sizeLimit: "10Mi" } }, confinement: "Disabled" },
     script: "fallocate -l 30M /workspace/big; sleep 600",
     lose: async () => {},
     reason: /^BoundPod(Failed|Deleting|Deleted)$/,
