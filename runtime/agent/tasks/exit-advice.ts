@@ -20,7 +20,8 @@ export async function adviseOnExit(
   const warning = await machineWarning(context, attempt);
   if (warning !== undefined) await log.system(warning);
 
-  const hint = exitCode === 0 ? undefined : (tmpHint(attempt, log) ?? (await gitHint(context, attempt, log)));
+  // A script that ignores a denied write to /tmp can exit with 0.
+  const hint = tmpHint(attempt, log) ?? (exitCode === 0 ? undefined : await gitHint(context, attempt, log));
   if (hint !== undefined) await log.system(hintPrefix + hint);
 }
 
