@@ -54,15 +54,15 @@ test.each([
   const { saveWorkspaces: _saves, ...spec } = runtime.spec;
   const [pod] = await readyRuntime(client, { ...runtime, spec });
   const old = { namespace, name: pod?.metadata.name ?? "" };
-  const waits = "echo begun; until [ -e /tmp/go ]; do sleep 0.2; done; echo kept >$KRUNTIME_ARTIFACTS_DIR/file";
+  const waits = "echo begun; until [ -e /var/tmp/go ]; do sleep 0.2; done; echo kept >$KRUNTIME_ARTIFACTS_DIR/file";
   const running = await client.of(runs).create(bashRun(namespace, "running", waits));
   const metadata = { namespace, name: "gated" };
   await client.of(workflowRuns).create({ metadata, spec: acrossUpgrade });
   await until(client, workflowRuns, metadata, ({ status }) => status?.jobs?.gated?.phase === "Suspended");
   const active = { namespace, name: "active" };
   const steps = [
-    { name: "during", run: "echo during >>/tmp/steps; until [ -e /tmp/go ]; do sleep 0.2; done" },
-    { name: "after", run: 'echo after >>/tmp/steps; test "$(echo $(cat /tmp/steps))" = "during after"' },
+    { name: "during", run: "echo during >>/var/tmp/steps; until [ -e /var/tmp/go ]; do sleep 0.2; done" },
+    { name: "after", run: 'echo after >>/var/tmp/steps; test "$(echo $(cat /var/tmp/steps))" = "during after"' },
   ];
   await client.of(workflowRuns).create({ metadata: active, spec: { jobs: { work: { "runs-on": "bash", steps } } } });
   await until(client, workflowRuns, active, ({ status }) => status?.jobs?.work?.steps?.[0]?.phase === "Running");
@@ -86,7 +86,7 @@ test.each([
   await client.of(workflowActions).create({ metadata, spec: { workflowRef: { name: "gated" }, action: "Resume" } });
   const { status } = await until(client, workflowRuns, metadata, (run) => !!run.status?.completionTime);
   expect(status?.phase, JSON.stringify(status)).toBe("Succeeded");
-  await inPod(old, "touch /tmp/go");
+  await inPod(old, "touch /var/tmp/go");
   const ended = await finished(client, running);
   expect(ended.status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: old.name });
   const continued = await until(client, workflowRuns, active, (run) => !!run.status?.completionTime);
