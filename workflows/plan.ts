@@ -340,6 +340,8 @@ export interface CompileOptions {
   readonly languageOf?: (runtime: string) => Language | undefined;
   /** The available Actions and Workflows. Defaults to none. */
   readonly templates?: Templates;
+  /** The rules of a run that has started. Defaults to the current rules. */
+  readonly rulesVersion?: number | undefined;
 }
 
 // Behaviour that every kind of work has is defined in its record, in jobs/ and steps/. These accessors are for callers

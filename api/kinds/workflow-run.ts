@@ -665,6 +665,14 @@ export const WorkflowRunStatus = Type.Object(
         { description: "Snapshot of the Workflows and Actions that the run uses." },
       ),
     ),
+    rulesVersion: Type.Optional(
+      Type.Integer({
+        description:
+          "Version of the workflow rules with which the run started. The run keeps those rules after an upgrade. Defaults to 1.",
+        minimum: 1,
+        format: "int32",
+      }),
+    ),
     ttlSecondsAfterFinished: Type.Optional(
       Type.Integer({
         description: "The Workflow's TTL when the run started. `spec.ttlSecondsAfterFinished` takes precedence.",

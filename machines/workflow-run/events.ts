@@ -13,6 +13,7 @@ export type WorkflowRunEvent =
   | {
       type: "START";
       jobs: readonly string[];
+      rulesVersion?: number;
       snapshotRef?: string;
       sources?: RunSources;
       ttlSecondsAfterFinished?: number;

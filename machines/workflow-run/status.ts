@@ -68,6 +68,7 @@ export function start(
   fields: WorkflowRunFields,
   begin: {
     jobs: readonly string[];
+    rulesVersion?: number;
     snapshotRef?: string;
     sources?: RunSources;
     ttlSecondsAfterFinished?: number;
@@ -77,11 +78,12 @@ export function start(
     now: number;
   },
 ): WorkflowRunFields {
-  const { snapshotRef, sources, ttlSecondsAfterFinished, displayName, trigger, reused, now } = begin;
+  const { rulesVersion, snapshotRef, sources, ttlSecondsAfterFinished, displayName, trigger, reused, now } = begin;
   const jobs = Object.fromEntries(begin.jobs.map((id) => [id, newJob()]));
   return {
     ...fields,
     attempt: fields.attempt ?? 1,
+    ...(rulesVersion !== undefined && { rulesVersion }),
     ...(displayName && { displayName: clip(displayName, 256) }),
     ...(trigger && { trigger }),
     ...(sources && { sources }),

@@ -13,17 +13,15 @@ import { compileSteps, knownSteps } from "./steps.ts";
 import { compileEnv, compileOutputs } from "./texts.ts";
 
 type Spec = Pick<ActionSpec, "steps" | "outputs" | "inputs" | "env">;
+type ActionOptions = Pick<CompileOptions, "path" | "rulesVersion">;
 
 /** Compiles an Action: its inputs, its steps and the expressions in them and in its outputs. */
-export function compileAction(spec: Spec, compileOptions?: Pick<CompileOptions, "path">): Compiled<ActionPlan> {
+export function compileAction(spec: Spec, compileOptions?: ActionOptions): Compiled<ActionPlan> {
   return finish(compilingAction(spec, compileOptions));
 }
 
 /** Compiles an Action incrementally. */
-export function* compilingAction(
-  spec: Spec,
-  { path }: Pick<CompileOptions, "path"> = { path: "spec" },
-): Work<Compiled<ActionPlan>> {
+export function* compilingAction(spec: Spec, { path }: ActionOptions = { path: "spec" }): Work<Compiled<ActionPlan>> {
   const formErrors: FieldError[] = [];
   const plain = plainSteps(spec.steps, { path, errors: formErrors });
   const { inputs, errors } = compileInputs(spec.inputs, under(path, "inputs"));

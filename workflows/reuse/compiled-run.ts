@@ -2,11 +2,12 @@
 
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { rulesVersionOf } from "#api/workflows/rules-version.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
 import type { Work } from "#util/work.ts";
 import { compilingWorkflow } from "../compile/workflow.ts";
 import { inputsOfRun } from "../inputs/run-inputs.ts";
-import type { RunValues, Templates, WorkflowPlan } from "../plan.ts";
+import type { CompileOptions, RunValues, Templates, WorkflowPlan } from "../plan.ts";
 import { templatesIn } from "../templates/collect-templates.ts";
 import { readTemplateSnapshot } from "../templates/snapshot.ts";
 
@@ -24,9 +25,15 @@ export interface CompiledRun {
   readonly inputs: RunValues["inputs"];
 }
 
+export const compileOptionsOf = (run: WorkflowRun, { templates }: Definition): CompileOptions => ({
+  path: "spec",
+  templates,
+  rulesVersion: rulesVersionOf(run),
+});
+
 /** Returns undefined if the definition or the inputs are invalid. */
 export function* compilingRun(run: WorkflowRun, definition: Definition): Work<CompiledRun | undefined> {
-  const compiled = yield* compilingWorkflow(definition.spec, { path: "spec", templates: definition.templates });
+  const compiled = yield* compilingWorkflow(definition.spec, compileOptionsOf(run, definition));
   if (!compiled.ok) return undefined;
 
   const inputs = inputsOfRun(compiled.plan.inputs, run);

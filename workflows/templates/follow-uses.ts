@@ -26,7 +26,7 @@ export function createUsesResolver(
   function* action(name: string): Work<UsesResult<ActionPlan>> {
     const spec = templates?.action(name);
     if (spec === undefined) return missing("Action", name);
-    return usedPlan(`Action "${name}"`, yield* compilingAction(spec));
+    return usedPlan(`Action "${name}"`, yield* compilingAction(spec, { ...compileOptions, path: "spec" }));
   }
 
   function* workflow(name: string): Work<UsesResult<WorkflowPlan>> {

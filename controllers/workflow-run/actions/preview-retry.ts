@@ -7,7 +7,7 @@ import { listOf } from "#workflows/compile/field-error.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { withChangeNotice } from "#workflows/retry/change-notice.ts";
-import { storedDefinition } from "#workflows/reuse/compiled-run.ts";
+import { compileOptionsOf, storedDefinition } from "#workflows/reuse/compiled-run.ts";
 import type { EarlierWork } from "../run/context.ts";
 import { describeAttempt } from "./describe-attempt.ts";
 import { requestObservers } from "./observe-request.ts";
@@ -66,6 +66,6 @@ function planOf({ run, revision }: RetryTarget): WorkflowPlan | undefined {
   if (run.status?.jobDetails !== undefined) return undefined;
 
   const definition = storedDefinition(run, revision);
-  const compiled = definition && compileWorkflow(definition.spec, { path: "spec", templates: definition.templates });
+  const compiled = definition && compileWorkflow(definition.spec, compileOptionsOf(run, definition));
   return compiled?.ok ? compiled.plan : undefined;
 }

@@ -4,6 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, objectKey } from "#api/meta.ts";
 import { snapshotName } from "#api/names.ts";
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
+import { rulesVersionOf } from "#api/workflows/rules-version.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
@@ -89,13 +90,14 @@ export function createGraphs(deps: ControllerDeps, informers: Informers): Graphs
 
     const spec = specOf(run, root, read.snapshot);
     if (spec === undefined) return { kind: "missing", workflow: run.spec.workflowRef?.name ?? "" };
-    return { ...(await compile(run, spec, templatesIn(read.snapshot))), snapshotRef: name };
+    return { ...(await compile(run, spec, templatesIn(read.snapshot), root)), snapshotRef: name };
   }
 
-  async function compile(run: WorkflowRun, spec: Spec, templates: Templates): Promise<CompiledGraph> {
+  async function compile(run: WorkflowRun, spec: Spec, templates: Templates, root = run): Promise<CompiledGraph> {
     const work = compilingWorkflow(spec, {
       path: "spec",
       templates,
+      rulesVersion: rulesVersionOf(root),
       languageOf: (name) => {
         // A later change to a Runtime fails only the affected steps, when their Runs are built.
         if (run.status?.startTime !== undefined) return undefined;

@@ -1,5 +1,6 @@
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { replacedAt } from "#api/workflows/replaced-run.ts";
+import { rulesVersionOf } from "#api/workflows/rules-version.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
@@ -65,6 +66,7 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     const ttlSecondsAfterFinished = ownerOf(context.run) ? undefined : compiled.plan.ttlSecondsAfterFinished;
     return {
       jobs: withCompareJob(compiled.plan, reused?.reuse).order,
+      rulesVersion: rulesVersionOf(context.root ?? context.run),
       ...(reused && { reused }),
       ...(name && { displayName: name.value }),
       ...(snapshotRef && { snapshotRef }),

@@ -1605,6 +1605,11 @@ spec:
                       pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
+                rulesVersion:
+                  description: Version of the workflow rules with which the run started. The run keeps those rules after an upgrade. Defaults to 1.
+                  type: integer
+                  format: int32
+                  minimum: 1
                 ttlSecondsAfterFinished:
                   description: The Workflow's TTL when the run started. `spec.ttlSecondsAfterFinished` takes precedence.
                   type: integer
