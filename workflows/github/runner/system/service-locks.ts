@@ -68,14 +68,6 @@ export class ServiceLocks {
     return [...this.#held.values()].map(({ server }) => Reflect.get(server, "_handle").fd);
   }
 
-  async isHeld(port: string): Promise<boolean> {
-    if (!hasLocks) return false;
-
-    const server = await listen({ path: socketOf(`port ${port}`) });
-    server?.close();
-    return server === undefined;
-  }
-
   /** Takes the locks of ports and programs in a fixed order, so that two jobs never wait for each other. */
   async waitFor(ports: readonly string[], programs: readonly string[], idleMs = maxIdleMs): Promise<void> {
     const advice = "Remove the host port from ports, and read the port from job.services.ID.ports.";

@@ -122,15 +122,15 @@ test("a job stops waiting only when the other job runs no step, because it might
   );
 }, 30_000);
 
-test("a process that already listens is used only if nothing can start the service, and is never another job's service", async () => {
+test("a process that already listens is never used as the service", async () => {
   const { port } = await otherProcess();
-  expect((await setUp(jobWith({}), "echo", port)).result.warnings).toEqual([
-    expect.stringContaining("already listens"),
-  ]);
+  for (const ports of [port, `${port}:80`])
+    expect((await setUp(jobWith({}), "echo", ports)).result.error).toContain("cannot run the service db");
+
   expect((await setUp(echoJob(), "echo", `${port}:80`)).result.error).toContain("is not a service of this job");
-  const taken = await freePort();
-  await setUp(echoJob(), "echo", taken);
-  expect((await setUp(jobWith({}), "echo", taken)).result.error).toContain("cannot run the service db");
+  const job = echoJob();
+  await setUp(job, "echo", port);
+  expect(await queryService(job, port)).toBe("echo");
 });
 
 test.each(["0", "70000", "70000:80", "a:b"])("the port %s is rejected", async (port) => {

@@ -20,25 +20,27 @@ const containerScript = `trap 'docker rm -f "$0"' EXIT; trap exit TERM; docker l
 
 const programOf = ({ image }: Service): string => `service-${basename(image).replace(/[:@].*/, "")}`;
 
-/**
- * Uses the Runtime's program for each image, or else Docker, or else a process that already listens on the service's
- * port.
- */
+/** Uses the Runtime's program for each image, or else Docker. */
 export async function startServices(job: Job, services: readonly Service[], signal: AbortSignal): Promise<void> {
   const programs = new Map(services.map((service) => [service, findProgram(programOf(service), job.inherited.PATH)]));
   const options = { cwd: "/", env: job.inherited, signal, ownGroup: true, onOutput: () => {} };
   const hasDocker = [...programs.values()].includes(undefined) && (await runProcess("docker", ["info"], options)) === 0;
-  const started = services.filter((service) => hasDocker || programs.get(service) !== undefined);
+  const missing = hasDocker ? undefined : services.find((service) => programs.get(service) === undefined);
+  if (missing !== undefined) {
+    throw new StepError(
+      `cannot run the service ${missing.id} (${missing.image}). Put a program named ${programOf(missing)} on the Runtime's PATH, or install Docker.`,
+    );
+  }
+
   const locks = new ServiceLocks(job, signal);
   try {
-    for (const service of services) if (!started.includes(service)) await useListener(job, service, locks);
     // A program receives only its first port. It chooses any other port itself, and so does a program without ports.
     const fixed = (service: Service) =>
       service.ports.map(({ host, inner }, index) => host ?? (index > 0 && programs.get(service) ? inner : undefined));
-    const portless = started.filter((service) => service.ports.length === 0 && programs.get(service));
-    const ports = started.flatMap((service) => [...new Set(fixed(service))].flatMap((port) => port ?? []));
+    const portless = services.filter((service) => service.ports.length === 0 && programs.get(service));
+    const ports = services.flatMap((service) => [...new Set(fixed(service))].flatMap((port) => port ?? []));
     await locks.waitFor(ports, portless.map(programOf));
-    for (const service of started) {
+    for (const service of services) {
       const hostPorts: string[] = [];
       for (const [index, { inner }] of service.ports.entries())
         hostPorts.push(fixed(service)[index] ?? (await locks.choosePort(service.id, inner)));
@@ -101,19 +103,6 @@ export async function connectServices(job: Job, services: readonly Service[], si
 function publishPorts(job: Job, { id, ports }: Service, hostPorts: readonly string[]): void {
   const published = Object.fromEntries(ports.map(({ inner }, index) => [inner, hostPorts[index] ?? inner]));
   job.state.services = { ...job.state.services, [id]: { ports: published } };
-}
-
-async function useListener(job: Job, service: Service, locks: ServiceLocks): Promise<void> {
-  const hostPorts = service.ports.map(({ host, inner }) => host ?? inner);
-  const [port] = hostPorts;
-  if (port === undefined || !(await isListening(port)) || (await locks.isHeld(port))) {
-    throw new StepError(
-      `cannot run the service ${service.id} (${service.image}). Put a program named ${programOf(service)} on the Runtime's PATH, or install Docker.`,
-    );
-  }
-
-  publishPorts(job, service, hostPorts);
-  job.warn(`The service ${service.id} was not started. The job uses the process that already listens on port ${port}.`);
 }
 
 interface Placement {
