@@ -292,6 +292,11 @@ export interface JobContainer {
   readonly image: string;
 }
 
+export interface JobRejection {
+  readonly reason: "EnvironmentNotAllowed" | "ExpressionFailed";
+  readonly message: string;
+}
+
 /** The decisions that another workflow syntax, such as GitHub's, makes for the jobs of one run. */
 export interface Dialect {
   /** Returns the event and the commit, for the status of the run. */
@@ -302,6 +307,8 @@ export interface Dialect {
   whyNotSelected(job: string): string | undefined;
   /** Returns why the run leaves out a job or matrix instance that is ready. */
   whyLeftOut(job: JobPlan, contexts: ContextValues): string | undefined;
+  /** Returns why a job or matrix instance that is due must not start. */
+  rejection(job: JobPlan, contexts: ContextValues): JobRejection | undefined;
   runtimeName(job: JobPlan, contexts: ContextValues): EvaluationResult;
   /** Returns the image of the job's container, and the Runtime that could run it in an isolated Pod. */
   container(job: JobPlan, contexts: () => ContextValues): JobContainer | undefined;

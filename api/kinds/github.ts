@@ -30,6 +30,9 @@ const Settings = () =>
           { description: "The only machine of a local run. Jobs whose labels do not match it are left out." },
         ),
       ),
+      allowedEnvironments: Names(
+        "Names of the GitHub environments that jobs may use. A job with any other `environment` fails before it starts.",
+      ),
       matrix: Lists("Matrix values to run, by key. Instances with other values are left out."),
     },
     { description: "Settings of a run, which also apply to the workflows that it calls." },

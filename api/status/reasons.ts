@@ -274,6 +274,10 @@ const workflow = {
     "The job that produces an artifact and the job that uses it do not share an artifact store, or the job's Runtime cannot read the Workflow's source.",
     "Give the Runtimes the same artifactStore. If the job does not need the source, set `source: none` on it.",
   ],
+  EnvironmentNotAllowed: [
+    "A job of a GitHub workflow has an `environment` that you have not allowed, so the job did not start.",
+    "To run the job without an approval, add `--allow-environment NAME` when you run or import the workflow file.",
+  ],
   ExpressionFailed: [
     "An expression could not be evaluated.",
     "See the status message for the expression and the missing property.",

@@ -14,6 +14,7 @@ export interface GithubFlags {
   readonly var?: readonly string[];
   readonly varFile?: readonly string[];
   readonly platform?: Readonly<Record<string, string>>;
+  readonly allowEnvironment?: readonly string[];
   readonly allowToolSubstitution?: boolean;
   readonly isolated?: boolean;
 }
@@ -35,6 +36,11 @@ const options: Record<keyof GithubFlags, readonly [flags: string, description: s
   varFile: ["--var-file <file>", "read vars from a file of NAME=value lines (repeatable)", collectValues],
   platform: ["-P, --platform <label=runtime>", "run the jobs that have this label on this Runtime (repeatable)", pairs],
   isolated: ["--isolated", "run each job in an isolated Pod, with its container and services"],
+  allowEnvironment: [
+    "--allow-environment <name>",
+    "let the jobs that have this environment start, without GitHub's approvals (repeatable)",
+    collectValues,
+  ],
   allowToolSubstitution: [
     "--allow-tool-substitution",
     "use an installed version of a tool if the requested version is not available",

@@ -19,7 +19,7 @@ export interface GithubOptions {
   readonly isolated?: boolean | undefined;
   readonly event?: string | undefined;
   readonly payload?: YamlMap | undefined;
-  readonly settings?: Pick<GithubSettings, "env" | "vars" | "platforms" | "matrix">;
+  readonly settings?: Pick<GithubSettings, "env" | "vars" | "platforms" | "matrix" | "allowedEnvironments">;
 }
 
 type Sources = Pick<Environment, "files" | "variables">;
@@ -36,7 +36,7 @@ export async function readGithubOptions(
   sources: Sources,
   general?: readonly string[],
 ): Promise<GithubOptions> {
-  const { job: jobs, event, eventFile, matrix, platform } = flags;
+  const { job: jobs, event, eventFile, matrix, platform, allowEnvironment } = flags;
   if (event !== undefined && !/^[a-z_]+$/.test(event)) {
     throw new CliError(`--event: "${event}" is not the name of an event`, {
       advice: "Specify a name such as push or pull_request. To pass a payload, use --event-file.",
@@ -58,6 +58,7 @@ export async function readGithubOptions(
       // GitHub stores the names of configuration variables in upper case.
       ...(vars.size > 0 && { vars: Object.fromEntries([...vars].map(([name, value]) => [name.toUpperCase(), value])) }),
       ...(platform && { platforms: Object.fromEntries(Object.entries(platform).map(platformOf)) }),
+      ...(allowEnvironment && { allowedEnvironments: [...new Set(allowEnvironment)] }),
       ...(matrix && { matrix: Object.fromEntries(Object.entries(matrix).map(([key, values]) => [key, [...values]])) }),
     },
   };

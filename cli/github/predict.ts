@@ -10,6 +10,7 @@ import { callsStatusFunction, usageOf } from "#workflows/expressions/usage.ts";
 import { conditionSource, evaluateIf, expressionsIn, parseSource } from "#workflows/github/expression.ts";
 import { callArguments } from "#workflows/github/plan/call.ts";
 import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
+import { checkEnvironment } from "#workflows/github/plan/environment.ts";
 import { excludedByFilter, noRunnerMessage, placementOf } from "#workflows/github/plan/placement.ts";
 import { type GithubValues, githubValues } from "#workflows/github/plan/run-values.ts";
 import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
@@ -147,6 +148,10 @@ function predictInstance(
   const placement = isPlaced ? placementOf(form, githubRun.settings, { contexts }) : undefined;
   if (placement && placement.runtime === undefined)
     return { ...head, outcome: "is left out", reason: noRunnerMessage(placement.labels) };
+
+  const isNamed = isKnown(expressionsIn(form.environment), scope);
+  const rejection = isNamed ? checkEnvironment(form, githubRun.settings, { contexts }) : undefined;
+  if (rejection !== undefined) return { ...head, outcome: "fails", reason: rejection.message };
 
   const predicted = steps.map(({ id = "", github }) => {
     const step = member(github, "step");

@@ -43,8 +43,6 @@ async function lint(name: string) {
 
 /** The expected messages for workflows that are unsupported or only partly supported. */
 const messages: Record<string, readonly RegExp[]> = {
-  "deploy-to.yml": [/warning: .*environment: the approvals/],
-  "reusable-call.yml": [/deploy-to.yml.*warning: .*environment: the approvals/],
   "docker-publish.yml": [/:8:9: warning: .*docker:\/\/hadolint\/hadolint:latest is a container action/],
   "php-composer.yml": [/warning: .*ignores the input "tools"/, /warning: .*ignores the input "coverage"/],
   "gate-job.yml": [/warning: .*the job is left out: .* windows-latest/],

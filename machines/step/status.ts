@@ -13,6 +13,7 @@ export const cannotStartReasons = [
   "ArtifactMissing",
   "ArtifactAmbiguous",
   "ArtifactStoreMismatch",
+  "EnvironmentNotAllowed",
   "SourceFailed",
   "StatusTooLarge",
   "Superseded",

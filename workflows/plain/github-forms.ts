@@ -43,6 +43,8 @@ export const JobForm = optional(
     "runs-on": Type.Unknown(),
     container: Type.Unknown(),
     services: Type.Unknown(),
+    /** The name of the environment. */
+    environment: Scalar,
     strategy: Type.Union([
       Type.String(),
       optional({ matrix: Type.Unknown(), "fail-fast": Scalar, "max-parallel": Scalar }, "a strategy"),

@@ -145,6 +145,9 @@ function queueKeyOf(context: JobContext): string | undefined {
  */
 function missingPart(context: JobContext): StartError | undefined {
   const { plan, job, jobs } = context;
+  const rejection = context.values.dialect?.rejection(job, jobValuesOf(context));
+  if (rejection !== undefined) return rejection;
+
   const cannotFetch = whyCannotFetch(context);
   if (cannotFetch !== undefined) return { reason: "SourceFailed", message: cannotFetch };
 

@@ -388,3 +388,44 @@ test("a step can download the artifacts of earlier steps, of callers and of call
     ...["inner outer own", "inner outer own"],
   ]);
 });
+
+describe("environments", () => {
+  test("a job starts only if its environment is allowed", async () => {
+    const { outcomes, started, status } = await run(
+      `jobs:
+        a: ${job(undefined, "environment: {name: '${{ matrix.to }}', url: '${{ steps.s.outputs.url }}'}, strategy: {fail-fast: false, matrix: {to: [Staging, production, '']}}")}
+        b: ${job(undefined, "environment: production, if: false")}
+        c: ${job(undefined, 'environment: "${{ fromJSON(github.ref) }}"')}`,
+      { settings: { allowedEnvironments: ["staging"], context: { ref: "{" } } },
+    );
+    expect(Object.values(outcomes)).toEqual([
+      "EnvironmentNotAllowed",
+      "Succeeded",
+      "EnvironmentNotAllowed",
+      "Succeeded",
+      "ConditionNotMet",
+      "ExpressionFailed",
+    ]);
+    expect(started.size).toBe(4);
+    expect(JSON.stringify(status)).toContain("--allow-environment");
+  });
+
+  test.each([
+    [[], "Failed"],
+    [["production"], "Succeeded"],
+  ])("a called workflow has the environments of its caller: %j", async (allowedEnvironments, phase) => {
+    const { status } = await run("jobs: {call: {uses: ./deploy.yml}}", {
+      files: { "./deploy.yml": `on: workflow_call\n${only(undefined, "environment: production")}` },
+      settings: { allowedEnvironments },
+    });
+    expect(status?.phase).toBe(phase);
+  });
+
+  test("a job that may not start does not cancel the job that has its concurrency group", async () => {
+    const group = "concurrency: {group: deploy, cancel-in-progress: true}";
+    const { outcomes } = await run(
+      `jobs: {a: ${job(undefined, group)}, b: ${job(undefined, `${group}, environment: x`)}}`,
+    );
+    expect(outcomes).toEqual({ a: "Succeeded", b: "EnvironmentNotAllowed" });
+  });
+});

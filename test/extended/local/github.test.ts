@@ -148,8 +148,9 @@ const calls: readonly (readonly [workflow: string, call: string])[] = [
 test.each([[all], [more], [last]])("workflows of GitHub run as they are: %s", async (names) => {
   const paths = names.map((name) => `.github/workflows/${name}.yml`);
   const tools = join(directory, "tools");
+  const environments = ["staging", "production"].flatMap((name) => ["--allow-environment", name]);
   const { code, out } = await krt(
-    ["local", "run", "--follow", "--timeout", "6m", "--allow-tool-substitution", ...paths],
+    ["local", "run", "--follow", "--timeout", "6m", "--allow-tool-substitution", ...environments, ...paths],
     {
       cwd: join(directory, "project"),
       env: { PATH: `${tools}:${process.env.PATH}`, HOME: directory, XDG_CACHE_HOME: "", ...offline() },

@@ -111,7 +111,6 @@ test.each([
     `on: {workflow_dispatch: {inputs: {c: {type: string}}}}\n${job("", "{run: '${{ inputs.c }}'}")}`,
     /^jobs.a.steps\[0\].run: .* inputs.c /,
   ],
-  [job("environment: prod"), /^jobs.a.environment/],
   [job("container: node"), /^jobs.a.runs-on: .* not in the image node/],
   [job("services: {db: {image: x, volumes: [a]}}"), /^jobs.a.services.db.volumes/],
   [job().replace("latest", "24.04-arm"), /^jobs.a.runs-on: .* arm64 runner/],

@@ -11,10 +11,6 @@ import type { StepFacts } from "./actions.ts";
 import { type GithubJob, type Problem, warning } from "./model.ts";
 
 const unusedJobKeys = {
-  environment: [
-    "the approvals, variables and secrets of an environment do not apply",
-    "Pass the variables with --var, and the secrets with --secret.",
-  ],
   snapshot: ["kruntimes does not create an image of the runner", "Build the image of a Runtime instead."],
   "cancel-timeout-minutes": ["a cancelled job always has five minutes to clean up", "No change is needed."],
 } as const;

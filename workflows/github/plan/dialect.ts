@@ -7,6 +7,7 @@ import { checkRuntimeName } from "../../compile/runtime-name.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import { chainOf, type Dialect, type JobPlan, type RunValues, runsOnOf } from "../../plan.ts";
 import { callArguments } from "./call.ts";
+import { checkEnvironment } from "./environment.ts";
 import { excludedByFilter, noRunnerMessage, type Placement, placementOf } from "./placement.ts";
 import type { GithubValues } from "./run-values.ts";
 import { limitsOf, timeoutOf } from "./strategy.ts";
@@ -26,6 +27,7 @@ export function withDialect(run: WorkflowRun, values: GithubValues): RunValues &
         (placement?.ok && placement.runtime === undefined ? noRunnerMessage(placement.labels) : undefined)
       );
     },
+    rejection: (job, contexts) => checkEnvironment(job.github ?? {}, settings, { contexts }),
     runtimeName(job, contexts) {
       const placement = placementIn(job, settings, contexts);
       return placement.ok ? checkRuntimeName(placement.runtime ?? "") : placement;
