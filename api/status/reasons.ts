@@ -74,8 +74,8 @@ const failures = {
     "Write at most 64 outputs, with up to 128 bytes per key, 8 KiB per value and 64 KiB in total. Use an artifact for larger data.",
   ],
   ArtifactInvalid: [
-    "A file in KRUNTIME_ARTIFACTS_DIR cannot be stored as an artifact.",
-    "Check that the Runtime has an artifactStore, that the artifacts contain no special files or links to the outside, and that they are within the size limits.",
+    "A file in KRUNTIME_ARTIFACTS_DIR cannot be stored as an artifact, or a GitHub workflow has already uploaded an artifact with its name.",
+    "Check that the Runtime has an artifactStore, that the artifacts contain no special files or links to the outside, and that they are within the size limits. In a GitHub workflow, give each upload a different name.",
   ],
   ArtifactStoreUnavailable: ["The artifact store did not respond in time.", "Check the store's volume or bucket."],
   SecretNotAvailable: [

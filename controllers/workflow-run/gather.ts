@@ -138,6 +138,7 @@ function cacheLookups({ informers, family }: ControllerState, run: WorkflowRun) 
   return {
     waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
     relatives: () => family.relativesOf(run),
+    findRun: (name) => informers.runs.get(objectKey(namespace, name)),
     runtimeOf: (name) => informers.runtimes.get(objectKey(namespace, name)),
     earlierRequests: (workspace) =>
       informers.runs.byIndex("requestsIn", `${uid}/${workspace}`)[0]?.spec.resources?.requests,

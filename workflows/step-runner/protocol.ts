@@ -158,7 +158,9 @@ export interface StepResult {
   readonly error?: string;
   /** Differences from GitHub that the final summary must show, such as a substituted toolchain. */
   readonly warnings?: readonly string[];
+  /** The IDs of the Run's artifacts that were uploaded without `overwrite`. Names could exceed the size of an output. */
+  readonly newArtifacts?: readonly string[];
 }
 
 /** The limits on a {@link StepResult}. The controller truncates anything beyond them. */
-export const resultLimits = { warnings: 8, textLength: 512 } as const;
+export const resultLimits = { warnings: 8, textLength: 512, newArtifacts: 64 } as const;

@@ -43,8 +43,13 @@ export const needsObservers = {
 
 /** The observers of a job that occupies a slot. */
 export const queueObservers = {
-  GROUP_NOT_HELD: ({ job, membership }: JobContext) =>
-    job.concurrency === undefined || holdsGroup(membership) || whySuperseded(membership) !== undefined ? undefined : {},
+  GROUP_NOT_HELD(context: JobContext) {
+    const { job, membership } = context;
+    if (job.concurrency === undefined || holdsGroup(membership) || whySuperseded(membership) !== undefined)
+      return undefined;
+    // A job that must not start would cancel or displace another member.
+    return rejectionOf(context) === undefined ? {} : undefined;
+  },
   GROUP_REJECTED(context: JobContext) {
     const { membership, now } = context;
     const message = whySuperseded(membership);
@@ -95,6 +100,9 @@ export interface StartError {
   readonly reason: CannotStartReason;
   readonly message: string;
 }
+
+export const rejectionOf = (context: JobContext): StartError | undefined =>
+  context.values.dialect?.rejection(context.job, jobValuesOf(context));
 
 /** Reports an error in the job's inputs. */
 export function observeStartError(context: JobContext, error: StartError | undefined) {

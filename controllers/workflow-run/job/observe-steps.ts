@@ -24,7 +24,7 @@ import { hasEndedTooLate, hasTimedOut } from "./deadline.ts";
 import { moveObservers } from "./observe-move.ts";
 import { observeQueue } from "./observe-queue.ts";
 import { whyCannotFetch } from "./observe-source.ts";
-import { needsObservers, observeStartError, queueObservers, type StartError } from "./observe-start.ts";
+import { needsObservers, observeStartError, queueObservers, rejectionOf, type StartError } from "./observe-start.ts";
 import { continuedMarker, retryFacts } from "./observe-stop.ts";
 import { planJobPod } from "./pod.ts";
 import { stepResources } from "./resources.ts";
@@ -62,7 +62,8 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
     const backlog = inTransit + (waitingForSlot.get(key ?? "") ?? 0);
     return backlog > 0 ? { backlog, inGroup: context.membership !== undefined } : undefined;
   },
-  CANNOT_START: (context) => observeStartError(context, missingPart(context) ?? exceededBudget(context)),
+  CANNOT_START: (context) =>
+    observeStartError(context, rejectionOf(context) ?? missingPart(context) ?? exceededBudget(context)),
   INPUTS_RESOLVED: ({ job, now }) => ({ steps: stepsOf(job).map(({ name }) => name), now }),
   DUE: ({ now }) => ({ now }),
   QUEUE_SEEN: observeQueue,
@@ -145,9 +146,6 @@ function queueKeyOf(context: JobContext): string | undefined {
  */
 function missingPart(context: JobContext): StartError | undefined {
   const { plan, job, jobs } = context;
-  const rejection = context.values.dialect?.rejection(job, jobValuesOf(context));
-  if (rejection !== undefined) return rejection;
-
   const cannotFetch = whyCannotFetch(context);
   if (cannotFetch !== undefined) return { reason: "SourceFailed", message: cannotFetch };
 

@@ -98,6 +98,8 @@ export interface ObservedState {
   readonly batches?: ReadonlyMap<string, Found<Batch>>;
   /** The other runs that belong to the current attempt of the same top-level run. */
   relatives?(): readonly WorkflowRun[];
+  /** Looks up a Run of any owner, such as a step of a relative. */
+  findRun?(name: string): Run | undefined;
   /** The run that `spec.reuse` names, until the plan is confirmed. */
   readonly earlier?: EarlierRun;
   /** Present if the run may begin another attempt in this reconcile. */

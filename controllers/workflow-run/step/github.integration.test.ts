@@ -4,6 +4,7 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { labels, workflowSecrets } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { artifact, WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
+import { artifactId } from "#workflows/github/artifact-names.ts";
 import type { ConvertOptions } from "#workflows/github/file/convert.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
 import { resultOutput, type StepRequest, type StepResult } from "#workflows/step-runner/protocol.ts";
@@ -389,6 +390,36 @@ test("a step can download the artifacts of earlier steps, of callers and of call
   ]);
 });
 
+describe("two uploads of one artifact name", () => {
+  const replaces = { artifactRefs: [artifact("dist")] };
+  const adds = { ...replaces, ...reporting({ newArtifacts: [artifactId("dist")] }) };
+
+  test("only the first of the instances that end at the same time succeeds", async () => {
+    const { outcomes, status } = await run(only(undefined, "strategy: {fail-fast: false, matrix: {n: [1, 2]}}"), {
+      ends: { "a.0/s": adds, "a.1/s": adds },
+    });
+    expect(outcomes).toMatchObject({ "a.0": "Succeeded", "a.1": "StepFailed" });
+    expect(status?.jobs?.["a.1"]?.artifacts).toBeUndefined();
+    expect(status?.jobs?.["a.1"]?.steps?.[1]?.message).toContain('job "a.0" has already uploaded');
+  });
+
+  test.each([
+    ["fails without overwrite", adds, "Failed"],
+    ["succeeds with overwrite", replaces, "Succeeded"],
+  ])("a later step of the same job %s", async (_, second, phase) => {
+    const { steps } = await run(only("{id: s, run: x}, {id: t, run: x}"), { ends: { "a/s": adds, "a/t": second } });
+    expect(steps().map((step) => step.phase)).toEqual(["Succeeded", phase]);
+  });
+
+  test.each(["", "needs: one"])("called workflows do not both succeed: %j", async (needs) => {
+    const { status } = await run(`jobs: {one: {uses: ./a.yml}, two: {uses: ./b.yml, ${needs}}}`, {
+      files: { "./a.yml": `on: workflow_call\n${only()}`, "./b.yml": `on: workflow_call\njobs: {b: ${job()}}` },
+      ends: { "a/s": adds, "b/s": adds },
+    });
+    expect(status?.phase).toBe("Failed");
+  });
+});
+
 describe("environments", () => {
   test("a job starts only if its environment is allowed", async () => {
     const { outcomes, started, status } = await run(
@@ -398,14 +429,13 @@ describe("environments", () => {
         c: ${job(undefined, 'environment: "${{ fromJSON(github.ref) }}"')}`,
       { settings: { allowedEnvironments: ["staging"], context: { ref: "{" } } },
     );
-    expect(Object.values(outcomes)).toEqual([
-      "EnvironmentNotAllowed",
-      "Succeeded",
-      "EnvironmentNotAllowed",
-      "Succeeded",
-      "ConditionNotMet",
-      "ExpressionFailed",
-    ]);
+    expect(outcomes).toMatchObject({
+      "a.0": "Succeeded",
+      "a.1": "EnvironmentNotAllowed",
+      "a.2": "Succeeded",
+      b: "ConditionNotMet",
+      c: "ExpressionFailed",
+    });
     expect(started.size).toBe(4);
     expect(JSON.stringify(status)).toContain("--allow-environment");
   });

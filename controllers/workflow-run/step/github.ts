@@ -21,6 +21,7 @@ import { scriptVariables } from "#workflows/values/env.ts";
 import { type JobContext, jobValuesOf } from "../job/context.ts";
 import { isIsolatedOn, ownWorkspace, runtimeNameOf } from "../job/workspace.ts";
 import type { StepContext } from "./context.ts";
+import { whyNameTaken } from "./github-uploads.ts";
 import type { BuiltSpec, JobService, StepReport, StepRunner } from "./runner.ts";
 import { ownValues, resultSoFar, stepEnv } from "./scope.ts";
 
@@ -150,7 +151,11 @@ function availableArtifacts({ relatives, job, jobs, jobStatus: status, root, run
 function reportOf(context: JobContext, work: GithubWork | BuiltInWork, run: Run): StepReport {
   const result = readResult(run.status?.outputs);
   const ownWarnings = result.skipped || work.kind !== "github" ? [] : controllerWarnings(context, work);
-  return { ...result, warnings: limitWarnings([...ownWarnings, ...(result.warnings ?? [])]) };
+  return {
+    ...result,
+    warnings: limitWarnings([...ownWarnings, ...(result.warnings ?? [])]),
+    artifactError: whyNameTaken(context, run, result.newArtifacts),
+  };
 }
 
 function controllerWarnings(context: JobContext, { step }: GithubWork): readonly string[] {

@@ -65,6 +65,8 @@ export function observeResult(context: StepContext, run: Run): RunResult | undef
   }
 
   if (report.sourceError !== undefined) return failed("SourceFailed", { message: budget.clip(report.sourceError) });
+  if (report.artifactError !== undefined)
+    return failed("ArtifactInvalid", { message: budget.clip(report.artifactError) });
   if (!budget.fits(bytesOf([outputs, status.artifactRefs]))) {
     const message = `the outputs and artifacts of Run ${metadata.name} would exceed the size limit of the WorkflowRun's status`;
     return failed("OutputsTooLarge", { message });

@@ -12,6 +12,8 @@ export type StepReport = StepResult & {
   readonly outputs: Readonly<Record<string, string>>;
   /** Explains why the source that the Run has stored cannot be used. */
   readonly sourceError?: string | undefined;
+  /** Explains why the artifacts that the Run has stored cannot be used. */
+  readonly artifactError?: string | undefined;
 };
 
 /** A service of a job that has an isolated Pod. */

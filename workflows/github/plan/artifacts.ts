@@ -10,14 +10,13 @@ import type { AvailableArtifact } from "../../step-runner/protocol.ts";
 /** The limit for a step that might not use the artifacts at all. */
 const maxSpeculativeDownloads = 32;
 
-/**
- * Returns the artifacts of some jobs, oldest first. If several jobs have used the same name, the job that started last
- * wins.
- */
-export function artifactsOf(jobs: Iterable<JobStatus>): ArtifactRef[] {
-  const ordered = [...jobs].toSorted((a, b) => (a.startTime ?? "").localeCompare(b.startTime ?? ""));
-  const byName = new Map(ordered.flatMap(({ artifacts = {} }) => Object.entries(artifacts)));
-  return [...byName.values()];
+/** Returns the artifacts of some jobs, oldest first. If several jobs have used the same name, the latest upload wins. */
+export function artifactsOf(jobs: readonly JobStatus[]): ArtifactRef[] {
+  const ordered = jobs
+    .toSorted((a, b) => (a.startTime ?? "").localeCompare(b.startTime ?? ""))
+    .flatMap(({ artifacts = {} }) => Object.entries(artifacts))
+    .toSorted(([, a], [, b]) => (a.createdAt ?? "").localeCompare(b.createdAt ?? ""));
+  return [...new Map(ordered).values()];
 }
 
 export type StagedArtifacts =

@@ -11,6 +11,7 @@ const Result = Type.Partial(
     continued: Type.Boolean(),
     error: Type.String(),
     warnings: Type.Array(Type.String()),
+    newArtifacts: Type.Array(Type.String()),
   }),
 );
 
@@ -27,8 +28,8 @@ export function readResult({
   const result = tryOrUndefined(() => parseJson(text));
   if (!Check(Result, result)) return { outputs };
 
-  const { skipped = false, continued = false, error, warnings = [] } = result;
-  return { outputs, skipped, continued, ...(error && { error }), warnings };
+  const { skipped = false, continued = false, error, warnings = [], newArtifacts } = result;
+  return { outputs, skipped, continued, ...(error && { error }), warnings, ...(newArtifacts && { newArtifacts }) };
 }
 
 export const limitWarnings = (warnings: readonly string[]): string[] =>

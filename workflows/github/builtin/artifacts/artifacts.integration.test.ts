@@ -43,11 +43,11 @@ test("if-no-files-found decides what happens when nothing matches", async () => 
   await expect(job.uses(upload, { path: "none", "if-no-files-found": "error" })).rejects.toThrow("no files match");
 });
 
-test("a name must be valid, and using it again without overwrite gets a warning", async () => {
+test("a name must be valid, and a step can only use it again with overwrite", async () => {
   const { job, stored } = uploader();
   await expect(job.uses(upload, { path: "docs", name: "../up" })).rejects.toThrow("invalid artifact name");
   await job.uses(upload, { path: "docs" });
-  expect((await job.uses(upload, { path: "docs" })).warnings).toEqual([expect.stringContaining("replaces an earlier")]);
+  await expect(job.uses(upload, { path: "docs" })).rejects.toThrow("this step has already uploaded");
   expect((await job.uses(upload, { path: "out/a.txt", overwrite: "true" })).warnings).toEqual([]);
   expect(shell(stored, listFiles)).toBe("artifact/a.txt");
 });
@@ -67,7 +67,7 @@ test.each([
   ["v4", { pattern: "!dist-*" }, "docs/page"],
   ["v5", { pattern: "!dist-*" }, "page"],
   ["v4", { pattern: "none" }, ""],
-  ["v3", { name: "dist-1" }, "old one"],
+  ["v3", { name: "dist-1" }, "one"],
 ])("download-artifact@%s with %j writes '%s'", async (version, inputs, expected) => {
   const job = downloader();
   await job.uses(`actions/download-artifact@${version}`, inputs);
@@ -94,7 +94,7 @@ test.each([
 });
 
 test("retention-days is passed to the agent, or gets a warning if the Runtime has not opted in", async () => {
-  const inputs = { path: "file", "retention-days": "5" };
+  const inputs = { path: "file", "retention-days": "5", overwrite: "true" };
   const stored = temporaryDirectory();
   const job = new TestJob({ KRUNTIME_ARTIFACTS_DIR: stored, KRUNTIME_RETENTION_DIR: `${stored}/days` }).write({
     file: "",

@@ -8,30 +8,22 @@ import { join } from "node:path";
 import { minimatch } from "minimatch";
 import { retentionDirectory } from "#api/artifacts/retention.ts";
 import type { AvailableArtifact } from "../../../step-runner/protocol.ts";
+import { artifactId } from "../../artifact-names.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { isDirectory, namesIn } from "../files.ts";
 import { booleanInput, isAtLeast, listInput, resolvePath } from "../inputs.ts";
-import { artifactId } from "./artifact-id.ts";
 
 export const downloadArtifact: BuiltInAction = {
   async main(context) {
     rejectOtherRuns(context);
     const target = resolvePath(context, context.input("path"));
-    const available = availableArtifacts(context);
-    const names = selectNames(context, [...new Set(available.map(({ name }) => name))]);
+    const available = new Map(availableArtifacts(context).map((artifact) => [artifact.name, artifact]));
+    const names = selectNames(context, [...available.keys()]);
     const isFlat = isDownloadedFlat(context, names.length);
     mkdirSync(target, { recursive: true });
-    for (const name of names) {
-      const uploads = available.filter((artifact) => artifact.name === name);
-      // Before version 4, all uploads with the same name formed one artifact. Since then, the latest upload replaces
-      // the others.
-      const isReplaced =
-        uploads.length > 1 && isAtLeast(context, 4, `only the latest upload of "${name}" is downloaded`);
-      for (const upload of isReplaced ? uploads.slice(-1) : uploads) {
-        copyArtifact(context, upload, isFlat ? target : join(target, name));
-      }
-    }
+    for (const [name, artifact] of available)
+      if (names.includes(name)) copyArtifact(context, artifact, isFlat ? target : join(target, name));
 
     if (names.length === 0) context.log("No artifacts match");
 

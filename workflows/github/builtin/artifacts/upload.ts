@@ -5,13 +5,14 @@ import { basename, dirname, join, normalize, relative } from "node:path";
 import { maxRetentionDays } from "#api/artifacts/retention.ts";
 import { checkArtifactName } from "#api/validation/paths.ts";
 import { isInside } from "#util/paths.ts";
+import { artifactId, nameTakenMessage } from "../../artifact-names.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { parsePatterns, searchRoots } from "../../runner/glob-patterns.ts";
 import { StepError } from "../../runner/step-error.ts";
+import { setNameMustBeNew } from "../../runner/system/artifacts.ts";
 import { glob } from "../../runner/system/glob.ts";
 import { isFile } from "../files.ts";
-import { booleanInput, choiceInput, isAtLeast, requiredInput } from "../inputs.ts";
-import { artifactId } from "./artifact-id.ts";
+import { booleanInput, choiceInput, requiredInput } from "../inputs.ts";
 
 export const uploadArtifact: BuiltInAction = {
   async main(context) {
@@ -60,28 +61,17 @@ function artifactName(context: BuiltInContext, files: readonly string[]): string
   return name;
 }
 
-/**
- * Returns the directory to fill. A repeated name is only a warning, because a step that is retried uploads its artifact
- * again.
- */
+/** Returns the directory to fill. Only the controller knows the uploads of other steps, so it checks the name again. */
 function prepareTarget(context: BuiltInContext, name: string): string {
   const { KRUNTIME_ARTIFACTS_DIR: directory } = context.env();
   if (!directory) throw new StepError("the Runtime cannot store artifacts. Set spec.artifactStore in the Runtime.");
 
   const target = join(directory, name);
-  const marker = join(context.directories.job, "uploaded-artifacts", name);
   const overwrite = booleanInput(context, "overwrite");
-  if (existsSync(marker) && isAtLeast(context, 4)) {
-    rmSync(target, { recursive: true, force: true });
-    if (!overwrite) {
-      context.warning(
-        `the artifact "${name}" replaces an earlier upload of this job. On GitHub, this step would fail without "overwrite: true".`,
-      );
-    }
-  }
+  if (existsSync(target) && !overwrite) throw new StepError(nameTakenMessage(name, "this step"));
 
-  mkdirSync(dirname(marker), { recursive: true });
-  writeFileSync(marker, "");
+  rmSync(target, { recursive: true, force: true });
+  setNameMustBeNew(context.directories, name, !overwrite);
   return target;
 }
 

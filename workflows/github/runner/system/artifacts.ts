@@ -1,5 +1,8 @@
 /** Moves artifacts between the agent's directories and the job's directory. */
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { resultLimits } from "../../../step-runner/protocol.ts";
+import { artifactId } from "../../artifact-names.ts";
+import type { JobDirectories } from "../built-in.ts";
 import type { Job } from "./job.ts";
 
 /** The directory in the PersistentWorkspace where the agent puts the artifacts that a step can download. */
@@ -9,6 +12,24 @@ const staging = ".krt-artifacts";
  * Run.
  */
 const postponed = "postponed-artifacts";
+/** Has an empty file for each artifact that must not replace an earlier upload. */
+const newNames = "new-artifacts";
+
+export function setNameMustBeNew({ job }: JobDirectories, name: string, mustBeNew: boolean): void {
+  mkdirSync(`${job}/${newNames}`, { recursive: true });
+  if (mustBeNew) writeFileSync(`${job}/${newNames}/${name}`, "");
+  else rmSync(`${job}/${newNames}/${name}`, { force: true });
+}
+
+/** Returns the IDs of the artifacts that this Run will store, and that must not replace an earlier upload. */
+export function newArtifactIds({ directories: { job }, inherited }: Job): string[] {
+  const { KRUNTIME_ARTIFACTS_DIR: directory } = inherited;
+  const names = directory === undefined ? [] : namesIn(`${job}/${newNames}`);
+  return names
+    .filter((name) => existsSync(`${directory}/${name}`))
+    .slice(0, resultLimits.newArtifacts)
+    .map(artifactId);
+}
 
 export function prepareArtifacts({ directories: { job }, root, inherited }: Job): void {
   // Scripts and actions/checkout must not see the downloads in the workspace.
@@ -28,9 +49,10 @@ export function finishArtifacts(job: Job, hasSucceeded: boolean): void {
   moveEntries(inherited.KRUNTIME_ARTIFACTS_DIR, `${directories.job}/${postponed}`);
 }
 
+const namesIn = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : []);
+
 function moveEntries(source: string, target: string): void {
-  const names = existsSync(source) ? readdirSync(source) : [];
-  for (const name of names) {
+  for (const name of namesIn(source)) {
     mkdirSync(target, { recursive: true });
     rmSync(`${target}/${name}`, { recursive: true, force: true });
     renameSync(`${source}/${name}`, `${target}/${name}`);

@@ -8,7 +8,7 @@ import { scopeOf } from "../scope.ts";
 import type { Environment } from "../secrets.ts";
 import { StepError } from "../step-error.ts";
 import { mapValues, stringOf } from "../text.ts";
-import { finishArtifacts, prepareArtifacts } from "./artifacts.ts";
+import { finishArtifacts, newArtifactIds, prepareArtifacts } from "./artifacts.ts";
 import { createHomes } from "./homes.ts";
 import { Job, type Output } from "./job.ts";
 import type { Stage } from "./run-action.ts";
@@ -56,8 +56,10 @@ export async function runTask(
 
   job.save();
   const { code, outputs = [] } = end;
+  const newArtifacts = request.native ? [] : newArtifactIds(job);
   const result = {
     ...end.result,
+    ...(newArtifacts.length > 0 && { newArtifacts }),
     ...(code !== 0 && job.error !== undefined && { error: job.error }),
     warnings: job.warnings,
   };
