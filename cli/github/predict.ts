@@ -10,7 +10,7 @@ import { callsStatusFunction, usageOf } from "#workflows/expressions/usage.ts";
 import { conditionSource, evaluateIf, expressionsIn, parseSource } from "#workflows/github/expression.ts";
 import { callArguments } from "#workflows/github/plan/call.ts";
 import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
-import { checkEnvironment } from "#workflows/github/plan/environment.ts";
+import { checkEnvironment, environmentNameOf } from "#workflows/github/plan/environment.ts";
 import { excludedByFilter, noRunnerMessage, placementOf } from "#workflows/github/plan/placement.ts";
 import { type GithubValues, githubValues } from "#workflows/github/plan/run-values.ts";
 import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
@@ -149,7 +149,7 @@ function predictInstance(
   if (placement && placement.runtime === undefined)
     return { ...head, outcome: "is left out", reason: noRunnerMessage(placement.labels) };
 
-  const isNamed = isKnown(expressionsIn(form.environment), scope);
+  const isNamed = isKnown(expressionsIn(environmentNameOf(form)), scope);
   const rejection = isNamed ? checkEnvironment(form, githubRun.settings, { contexts }) : undefined;
   if (rejection !== undefined) return { ...head, outcome: "fails", reason: rejection.message };
 

@@ -43,8 +43,7 @@ export const JobForm = optional(
     "runs-on": Type.Unknown(),
     container: Type.Unknown(),
     services: Type.Unknown(),
-    /** The name of the environment. */
-    environment: Scalar,
+    environment: Type.Union([Scalar, optional({ name: Scalar, url: Scalar }, "an environment")]),
     strategy: Type.Union([
       Type.String(),
       optional({ matrix: Type.Unknown(), "fail-fast": Scalar, "max-parallel": Scalar }, "a strategy"),

@@ -236,7 +236,7 @@ function convertJob(
 ): JobSpec {
   const path = under("jobs", id);
   const { name, needs, if: condition, permissions = conversion.workflow.permissions, steps, uses, ...rest } = job;
-  const { environment, snapshot: _, "cancel-timeout-minutes": __, ...keys } = rest;
+  const { snapshot: _, "cancel-timeout-minutes": __, ...keys } = rest;
   if (permissions !== undefined) conversion.permissions.push({ job: id, permissions });
 
   const matrix = typeof job.strategy === "object" ? job.strategy.matrix : undefined;
@@ -252,7 +252,6 @@ function convertJob(
     github: present({
       id: ids.get(id) === id ? undefined : id,
       ...keys,
-      environment: isObject(environment) ? environment.name : environment,
       matrixKeys: isObject(matrix) ? Object.keys(matrix) : undefined,
       ...github,
     }),

@@ -69,7 +69,6 @@ export interface GithubJob extends Omit<JobForm, "id" | "matrixKeys"> {
   readonly needs?: string | readonly string[];
   readonly if?: Scalar;
   readonly permissions?: Permissions;
-  readonly environment?: unknown;
   readonly snapshot?: unknown;
   readonly "cancel-timeout-minutes"?: Scalar;
   readonly steps?: readonly WrittenStep[];

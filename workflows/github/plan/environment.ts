@@ -6,20 +6,25 @@ import type { JobForm } from "../../plain/github-forms.ts";
 import type { JobRejection } from "../../plan.ts";
 import { type EvaluationScope, evaluateString } from "../expression.ts";
 
+/** Returns the name of a job's environment as it is written. */
+export const environmentNameOf = ({ environment }: JobForm) =>
+  typeof environment === "object" ? environment?.name : environment;
+
 /**
  * The protection rules of an environment are in the repository's settings, which kruntimes cannot read. Any environment
  * might require an approval, so the user must allow it.
  */
 export function checkEnvironment(
-  { environment }: JobForm,
+  job: JobForm,
   { allowedEnvironments = [] }: GithubSettings,
   scope: EvaluationScope,
 ): JobRejection | undefined {
-  if (environment === undefined) return undefined;
+  const written = environmentNameOf(job);
+  if (written === undefined) return undefined;
 
   let name: string;
   try {
-    name = evaluateString(environment, scope);
+    name = evaluateString(written, scope);
   } catch (error) {
     return { reason: "ExpressionFailed", message: `environment: ${errorMessage(error)}` };
   }

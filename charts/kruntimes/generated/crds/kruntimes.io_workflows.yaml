@@ -1041,6 +1041,14 @@ spec:
                               description: Processor architecture of the machine, such as `x64` or `arm64`.
                               type: string
                               maxLength: 63
+                        allowedEnvironments:
+                          description: Names of the GitHub environments that jobs may use. A job with any other `environment` fails before it starts.
+                          type: array
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: string
+                            maxLength: 1024
                         matrix:
                           description: Matrix values to run, by key. Instances with other values are left out.
                           type: object
