@@ -3,13 +3,11 @@ import { scheduleWarnings } from "#workflows/schedules/scheduled-run.ts";
 import { changedByYaml } from "#workflows/warnings/changed-by-yaml.ts";
 import { gateConditionWarnings } from "#workflows/warnings/gate-conditions.ts";
 import { skippedJobWarnings } from "#workflows/warnings/skipped-jobs.ts";
-import { stringConditionWarnings } from "#workflows/warnings/string-conditions.ts";
 import type { Warning } from "./verdict.ts";
 
 /** Returns the warnings about a valid Workflow, whether it is stored, part of a trial, or the jobs of a WorkflowRun. */
 export const definitionWarnings = (spec: WorkflowSpec): Warning[] => [
   ...changedByYaml(spec),
-  ...stringConditionWarnings(spec),
   ...gateConditionWarnings(spec.jobs),
   ...skippedJobWarnings(spec),
   ...scheduleWarnings(spec),

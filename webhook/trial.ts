@@ -13,7 +13,6 @@ import { validateCreate } from "#api/validation/index.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { type TrialDefinition, trialDefinitions } from "#api/workflows/trials.ts";
 import { compilingAction, findingErrors } from "#workflows/compile/workflow.ts";
-import { stringConditionWarnings } from "#workflows/warnings/string-conditions.ts";
 import { definitionWarnings } from "./definition-warnings.ts";
 import type { Lookups } from "./lookups.ts";
 import { warningText } from "./verdict.ts";
@@ -43,9 +42,8 @@ export async function trialErrors(run: WorkflowRun, lookups: Lookups): Promise<F
 /** Requires a run that has no {@link trialErrors}. */
 export function trialWarnings(run: WorkflowRun): string[] {
   return trialDefinitions(run.spec).flatMap(({ kind, name, spec: definition }) => {
-    const spec = pruned(definition, kinds[kind].spec);
     const warnings =
-      kind === "Workflow" ? definitionWarnings(spec as WorkflowSpec) : stringConditionWarnings(spec as ActionSpec);
+      kind === "Workflow" ? definitionWarnings(pruned(definition, kinds[kind].spec) as WorkflowSpec) : [];
     return warnings.map((warning) => `${kind} ${name}: ${warningText(warning)}`);
   });
 }

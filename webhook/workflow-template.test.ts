@@ -56,9 +56,9 @@ test("replacing the Workflow of another repository causes a warning", async () =
 });
 
 test.each(["Workflow", "Action", "WorkflowRun"] as const)(
-  "a Python condition on a string causes a warning: %s",
+  "a Boolean that Python would receive as a string is rejected: %s",
   async (kind) => {
-    const steps = [{ run: "if ${{ 1 > 2 }}: pass" }];
+    const steps = [{ shell: "python", run: "if ${{ 1 > 2 }}: pass" }];
     const spec = kind === "Action" ? { steps } : { jobs: { a: { "runs-on": "python", steps } } };
     const request = {
       kind,
@@ -68,8 +68,8 @@ test.each(["Workflow", "Action", "WorkflowRun"] as const)(
     };
     const deps = { lookups: lookups({ mayStart: async () => ({ allowed: true }) }), controller: "c" };
     expect(await review({ ...request, operation: "CREATE" }, deps)).toMatchObject({
-      kind: "admitted",
-      warnings: [{ message: expect.stringContaining('write ${{ 1 > 2 }} == "true"') }],
+      kind: "invalid",
+      errors: [{ advice: expect.stringContaining('write ${{ 1 > 2 }} == "true"') }],
     });
   },
 );

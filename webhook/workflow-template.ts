@@ -7,7 +7,6 @@ import { importedFrom } from "#workflows/compile/dialects.ts";
 import { compilingAction, findingErrors } from "#workflows/compile/workflow.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
 import { changedByYaml } from "#workflows/warnings/changed-by-yaml.ts";
-import { stringConditionWarnings } from "#workflows/warnings/string-conditions.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { definitionWarnings } from "./definition-warnings.ts";
 import { droppedApproverErrors } from "./dropped-approvers.ts";
@@ -56,10 +55,7 @@ export const checkAction: Check<Action> = async (request, { lookups }) => {
 
   const verdict = await checkScheduledUse(request, lookups);
   if (verdict.kind !== "admitted") return verdict;
-  return verdictOf(
-    [],
-    [...(operation === "CREATE" ? changedByYaml(object.spec) : []), ...stringConditionWarnings(object.spec)],
-  );
+  return verdictOf([], operation === "CREATE" ? changedByYaml(object.spec) : []);
 };
 
 /** Returns the compiler errors that a request introduces. Existing errors are ignored. */

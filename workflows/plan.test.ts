@@ -116,8 +116,8 @@ test("a matrix is expanded when the workflow is compiled, or from the outputs of
     ok: true,
     instances: [
       { key: "test.0", index: 0, values: { on: "bash", n: 1, extra: true } },
-      { key: "test.1", index: 1, values: { on: "bash", n: 2, extra: true } },
-      { key: "test.2", index: 2, values: { on: "py", n: 1 } },
+      { key: "test.1", index: 1, values: { on: "py", n: 1 } },
+      { key: "test.2", index: 2, values: { on: "bash", n: 2, extra: true } },
     ],
   });
   const matrixStrategy = jobOf(plan, "each").strategy;

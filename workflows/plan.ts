@@ -57,6 +57,8 @@ export interface ScriptWork {
   readonly directory?: Template;
   /** `retention-days`. */
   readonly retentionDays?: number;
+  /** Set in a run that started before 0.7.0, in which only `shell: bash` enables `pipefail`. */
+  readonly hasFirstRules?: true;
 }
 
 /** A value that a Resume supplies. */
@@ -149,7 +151,13 @@ export interface MatrixInstance {
 /** A job's instances, or the value from which they are computed after the job's needs have finished. */
 export type MatrixPlan =
   | { readonly kind: "static"; readonly instances: readonly MatrixInstance[] }
-  | { readonly kind: "dynamic"; readonly value: ValueTemplate; readonly allowEmpty: boolean }
+  | {
+      readonly kind: "dynamic";
+      readonly value: ValueTemplate;
+      readonly allowEmpty: boolean;
+      /** Set in a run that started before 0.7.0, which accepts a list in place of a value of the matrix. */
+      readonly hasFirstRules?: true;
+    }
   | { readonly kind: "dialect"; readonly value: unknown; evaluate(contexts: ContextValues): unknown };
 
 /** Several instances of a job. */
@@ -195,7 +203,7 @@ export interface BatchWork {
   readonly kind: "batch";
   readonly runsOn: Template;
   readonly run: string;
-  /** Whether the workflow's default shell is bash, which enables `pipefail` in a bash script. */
+  /** False only in a run that started before 0.7.0, unless the workflow's default shell is bash. */
   readonly pipefail: boolean;
   readonly items?: Template;
   readonly itemsFrom?: ArtifactSource;

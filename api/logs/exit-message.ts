@@ -6,12 +6,18 @@ import { clip } from "#util/text.ts";
 import { findErrors } from "./error-finder.ts";
 
 const maxErrorLength = 500;
-const exitPrefix = /^exit code \d+: (ended by \w+( \(OOMKilled\))?: )?/;
-const exitStatus = /^exit code \d+(: ended by \w+( \(OOMKilled\))?)?/;
+const exitPrefix = /^exit code \d+: ((ended by \w+( \(OOMKilled\))?|broken pipe \([^)]*\)): )?/;
+const exitStatus = /^exit code \d+(: ended by \w+( \(OOMKilled\))?|: broken pipe \([^)]*\))?/;
 const scriptDirectory = /(?<![^\s"'(])(?:file:\/\/)?\/[^\s"']*?\/runs\/[\da-f-]{36}\/\d+\/source\/(?=script\b)/g;
 /** The agent and the controller append these remarks directly to the last line of standard error. */
 const remarks =
   /; (its outputs were not recorded|not all artifacts were stored|the outputs of Run \S+ would exceed)\b.*/s;
+
+/** Explains 128 + SIGPIPE, with which a shell fails a pipeline although no command has printed an error. */
+export const explainExitCode = (exitCode: number | undefined): string | undefined =>
+  exitCode === 141
+    ? "broken pipe (a command such as head or grep -q left a pipeline early; write its input to a file first)"
+    : undefined;
 
 /** Returns the last message of standard error as one line, or undefined if the output has only stack frames. */
 export function finalErrorOf(stderr: string): string | undefined {

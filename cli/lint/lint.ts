@@ -11,6 +11,7 @@ import type { CompileOptions } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { withPlaceholderSource } from "#workflows/source/source.ts";
 import { templatesOf } from "#workflows/templates/collect-templates.ts";
+import { literalVariableWarnings } from "#workflows/warnings/literal-variables.ts";
 import { programWarnings } from "#workflows/warnings/program-inputs.ts";
 import { unquotedWarnings } from "#workflows/warnings/unquoted.ts";
 import { unsavedCacheWarnings } from "#workflows/warnings/unsaved-caches.ts";
@@ -117,6 +118,7 @@ function crossManifestProblems(manifest: Manifest, manifests: readonly Manifest[
 /** Finds constructs that are valid, but may not do what the author intended. Admission does not check for them. */
 function findLikelyMistakes(manifest: Manifest, manifests: readonly Manifest[]): FieldError[] {
   const { resource, object } = manifest;
+  if (resource.kind === actions.kind) return literalVariableWarnings(object.spec);
   if (resource.kind !== workflows.kind && resource.kind !== workflowRuns.kind) return [];
 
   const where = whereIn(manifests, object.metadata.namespace);
@@ -131,7 +133,7 @@ function findLikelyMistakes(manifest: Manifest, manifests: readonly Manifest[]):
   const unquoted = compiled.ok ? unquotedWarnings(compiled.plan, where) : [];
   const programs = compiled.ok ? programWarnings(compiled.plan, where) : [];
   const caches = compiled.ok ? unsavedCacheWarnings(compiled.plan) : [];
-  return [...likely, ...unquoted, ...programs, ...caches];
+  return [...likely, ...unquoted, ...programs, ...caches, ...literalVariableWarnings(spec)];
 }
 
 function whereIn(manifests: readonly Manifest[], namespace: string | undefined): CompileOptions {

@@ -1,3 +1,5 @@
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { matrixOrderWarnings } from "#workflows/warnings/matrix-order.ts";
 import type { InputFiles } from "../environment.ts";
 import { duplicates, type Manifest, toManifest } from "./manifest.ts";
 import { member } from "./members.ts";
@@ -5,6 +7,7 @@ import type { ParsedDocument } from "./parse.ts";
 import { parseManifests } from "./parse.ts";
 import { formatProblems, ManifestError, type Problem } from "./problem.ts";
 import { encodingAdvice, readPath } from "./read-text.ts";
+import { fieldProblem } from "./rejection.ts";
 
 export type TextFile = readonly [file: string, text: string];
 
@@ -33,7 +36,7 @@ export interface ReadOptions {
 export interface ParsedFiles {
   readonly manifests: readonly Manifest[];
   readonly problems: readonly Problem[];
-  /** Differences from GitHub that do not prevent a workflow from running. */
+  /** Differences from GitHub or from the order of the file, which do not prevent a workflow from running. */
   readonly warnings: readonly Problem[];
   /** The number of files that the paths refer to. */
   readonly fileCount: number;
@@ -103,13 +106,20 @@ export async function parseFiles(
     }
   }
 
+  const warnings = [...manifests.flatMap(orderWarnings), ...(converted?.warnings ?? [])];
   manifests.push(...(converted?.manifests ?? []));
   problems.push(...(converted?.problems ?? []), ...duplicates(manifests));
   const line = (file: string, number: number) =>
     converted?.texts.get(file)?.split(/\r?\n/, number)[number - 1] ??
     manifests.find((manifest) => manifest.file === file)?.line(number) ??
     "";
-  return { manifests, problems, warnings: converted?.warnings ?? [], fileCount, emptyFiles, line };
+  return { manifests, problems, warnings, fileCount, emptyFiles, line };
+}
+
+function orderWarnings(manifest: Manifest): Problem[] {
+  const { resource, object } = manifest;
+  if (resource.kind !== workflows.kind && resource.kind !== workflowRuns.kind) return [];
+  return matrixOrderWarnings(object.spec).map((warning) => fieldProblem(manifest, warning));
 }
 
 /** Returns the items of a `kind: List`, which `kubectl get a b -o yaml` prints, or else the document itself. */

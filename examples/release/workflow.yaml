@@ -66,8 +66,8 @@ spec:
       strategy:
         max-parallel: 2
         matrix:
-          size: [1, 2]
           mode: [fast, slow]
+          size: [1, 2]
           exclude: [{ size: 2, mode: slow }]
       steps:
         - name: check

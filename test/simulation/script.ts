@@ -19,6 +19,9 @@ import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/
  * - `sim file PATH TEXT`
  * - `sim cannot-start`
  * - `sim serves 1500`: acts as the worker of a Bash function, which takes that many milliseconds to load
+ *
+ * A line that ends with `| cat` is a pipeline. Its exit code counts unless the script starts with `set -e; `, which lacks
+ * `pipefail`.
  */
 export interface Script {
   readonly program: SimulatedProgram;
@@ -48,7 +51,8 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
   const artifacts = new Map<string, string>();
   const output: SimulatedOutput[] = [];
   let program: SimulatedProgram = { durationMs: 10 };
-  for (const line of text.replace(/^set -e; /, "").split("\n")) {
+  const lines = text.replace(/^set -e(o pipefail)?; /, "").split("\n");
+  for (const line of lines.filter((each) => !(each.endsWith("| cat") && text.startsWith("set -e; ")))) {
     const [word, command = "", ...args] = wordsOf(line, env);
     const [first = "", ...rest] = args;
     if (word !== "sim") continue;
@@ -113,8 +117,8 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
     ...[...artifacts].map(([name, content]) => ({ path: `$KRUNTIME_ARTIFACTS_DIR/${name}`, content })),
   ];
   for (const [path, values] of Object.entries({ $KRUNTIME_OUTPUTS: outputs, $KRUNTIME_ENV: variables })) {
-    const lines = Object.entries(values).map(([key, value]) => `${key}=${value}\n`);
-    if (lines.length > 0) writesFiles.push({ path, content: lines.join("") });
+    const entries = Object.entries(values).map(([key, value]) => `${key}=${value}\n`);
+    if (entries.length > 0) writesFiles.push({ path, content: entries.join("") });
   }
 
   return { program: { ...program, writesFiles, output }, outputs, variables, artifacts: [...artifacts.keys()], files };

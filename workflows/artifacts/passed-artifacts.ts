@@ -18,8 +18,9 @@ import type { Uses } from "../templates/uses.ts";
 import { memberOf } from "../values/values.ts";
 import { type ArtifactFailure, resolveReference } from "./artifacts.ts";
 
-/** Returns the artifacts that a Workflow takes, and that the Workflows which it calls return. */
+/** Returns the inputs and artifacts that a Workflow takes, and the artifacts that its called Workflows return. */
 export const artifactDeclarations = (inputs: ReadonlyMap<string, InputPlan>, uses: Uses) => ({
+  declaredInputs: inputs,
   artifactInputs: [...inputs].flatMap(([name, { type }]) => (type === "artifact" ? name : [])),
   artifactOutputsOf(workflow: string): string[] | undefined {
     const used = uses.workflow(workflow);

@@ -122,7 +122,7 @@ test("a child Run belongs to its WorkflowRun, has its labels, its workspace and 
     },
     spec: {
       runtime: "bash",
-      source: { inline: "set -e; echo hi" },
+      source: { inline: "set -eo pipefail; echo hi" },
       mode: { task: { shared: { maskedSecret: "workflow-secrets" } } },
       workspace: { name: "ws", kind: "PersistentWorkspace", apiGroup: "kruntimes.io/v1alpha1" },
       artifactInputs: [artifact],

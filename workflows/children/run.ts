@@ -69,13 +69,14 @@ export type ChildRunResult =
  */
 export function childRun(input: ChildRunInput): ChildRunResult {
   const { runtime, step, values, env } = input;
-  const { run: text, shell, directory: written, retentionDays } = scriptOf(step);
+  const { run: text, shell, directory: written, retentionDays, hasFirstRules } = scriptOf(step);
   const language = shell ?? languageOf(text.text, input.language);
   if (language === undefined) {
     return { ok: false, reason: "RuntimeNotFound", message: `there is no Runtime "${runtime}"` };
   }
 
-  const compiled = compileScript(text, language, `${step.path}.run`, { taken: Object.keys(env), shell });
+  const pipefail = !hasFirstRules || shell === "bash";
+  const compiled = compileScript(text, language, `${step.path}.run`, { taken: Object.keys(env), pipefail });
   if (!compiled.ok) return { ok: false, reason: "ExpressionFailed", message: formatErrors(compiled.errors) };
 
   const environment = scriptVariables(compiled.script, values, env, input);

@@ -2,7 +2,7 @@ import type { StepSpec } from "#api/kinds/job.ts";
 import type { ActionSpec } from "#api/kinds/workflow.ts";
 import { forbidden } from "#api/validation/rule.ts";
 import { finish, type Work } from "#util/work.ts";
-import { actionScopes } from "../expressions/scopes.ts";
+import { actionScopes, declaredTypes } from "../expressions/scopes.ts";
 import { compileInputs } from "../inputs/inputs.ts";
 import { plainSteps } from "../plain/steps.ts";
 import type { ActionPlan, Compiled, CompileOptions } from "../plan.ts";
@@ -21,13 +21,19 @@ export function compileAction(spec: Spec, compileOptions?: ActionOptions): Compi
 }
 
 /** Compiles an Action incrementally. */
-export function* compilingAction(spec: Spec, { path }: ActionOptions = { path: "spec" }): Work<Compiled<ActionPlan>> {
+export function* compilingAction(spec: Spec, options: ActionOptions = { path: "spec" }): Work<Compiled<ActionPlan>> {
+  const { path, rulesVersion } = options;
   const formErrors: FieldError[] = [];
   const plain = plainSteps(spec.steps, { path, errors: formErrors });
   const { inputs, errors } = compileInputs(spec.inputs, under(path, "inputs"));
-  const scopes = actionScopes([...inputs.keys()], knownSteps(plain, unchecked), Object.keys(spec.env ?? {}));
+  const scopes = actionScopes(
+    [...inputs.keys()],
+    knownSteps(plain, unchecked),
+    Object.keys(spec.env ?? {}),
+    declaredTypes(inputs, options),
+  );
   const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(path, "env"));
-  const context = { path, runtime: undefined, scopes: scopes.step, uses: unchecked };
+  const context = { path, runtime: undefined, scopes: scopes.step, uses: unchecked, rulesVersion };
   const foreign = spec.steps.flatMap((step, index) => foreignErrors(step, under(path, "steps", index)));
   const { steps, errors: stepErrors } =
     foreign.length > 0 ? { steps: [], errors: foreign } : yield* compileSteps(plain, context);

@@ -1,7 +1,7 @@
 import { invalid } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
 import type { NeededJob } from "../expressions/contexts.ts";
-import { jobScopes } from "../expressions/scopes.ts";
+import { declaredTypes, jobScopes } from "../expressions/scopes.ts";
 import type { Workflow } from "../jobs/kind.ts";
 import { compileJobWork, fixedOutputs } from "../jobs/kinds.ts";
 import type { PlainJob } from "../plain/model.ts";
@@ -13,7 +13,7 @@ import { compileConcurrency } from "./concurrency.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";
 import { ancestorsOf } from "./graph.ts";
 import { knownSteps } from "./steps.ts";
-import { compileStrategy, matrixKeys } from "./strategy.ts";
+import { booleanKeys, compileStrategy, matrixKeys } from "./strategy.ts";
 import { compileEnv, compileTexts } from "./texts.ts";
 
 type Result<Plan> = { readonly plan: Plan; readonly errors: readonly FieldError[] };
@@ -32,9 +32,14 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
     steps: knownSteps(job.steps ?? [], uses),
     variables,
   };
-  const before = jobScopes({ ...options, matrix: undefined });
-  const strategy = job.strategy && compileStrategy(id, job.strategy, before.strategy, under(path, "strategy"));
-  const scopes = strategy === undefined ? before : jobScopes({ ...options, matrix: { keys: strategy.keys } });
+  const types = declaredTypes(workflow.declaredInputs, compileOptions);
+  const before = jobScopes({ ...options, matrix: undefined, types });
+  const strategy =
+    job.strategy &&
+    compileStrategy(id, job.strategy, before.strategy, { ...compileOptions, path: under(path, "strategy") });
+  const instanceTypes = types && { ...types, booleanMatrixKeys: booleanKeys(job.strategy?.matrix) };
+  const scopes =
+    strategy === undefined ? before : jobScopes({ ...options, matrix: { keys: strategy.keys }, types: instanceTypes });
 
   const { common, errors: commonErrors } = compileCommon(
     "job",

@@ -25,6 +25,7 @@ export interface StepListScope {
   readonly runtime: Language | undefined;
   readonly scopes: JobScopes["step"];
   readonly uses: Uses;
+  readonly rulesVersion: number | undefined;
 }
 
 /** Compiles the steps without their artifacts. */
@@ -57,6 +58,7 @@ export function* compileSteps(
       path: at,
       runtime: context.runtime,
       uses: context.uses,
+      rulesVersion: context.rulesVersion,
     });
     if (isWritten(spec)) errors.push(...problems, ...envErrors, ...workErrors);
 

@@ -9,6 +9,7 @@ import { type Reference, resolveReferences } from "./resolve.ts";
 import type { Scope } from "./scopes.ts";
 import { type SecretReference, secretNamedBy } from "./secrets.ts";
 import { type Span, splitTemplate } from "./template.ts";
+import { checkTypes, type ValueType } from "./types.ts";
 
 /**
  * A compiled `${{ ... }}`. Each value that it needs at run time is either known to exist or is named in an error if
@@ -17,6 +18,8 @@ import { type Span, splitTemplate } from "./template.ts";
 export interface Expression extends Span {
   readonly tree: Expr;
   readonly references: ReadonlyMap<Expr, Reference>;
+  /** The types of the nodes, where they are known. Absent if the rules for Booleans do not apply in its scope. */
+  readonly types?: ReadonlyMap<Expr, ValueType>;
   /** Set if the expression is `secrets.NAME`, in which case its tree is meaningless. */
   readonly secret?: SecretReference;
   /** Set if the expression follows the rules of another dialect. Both methods throw if the evaluation fails. */
@@ -132,9 +135,12 @@ function compileSpan(span: Span, text: string, scope: Scope, path: string): Comp
   const { references, errors, functions } = parsed.ok
     ? resolveReferences(parsed.tree, scope)
     : { references: new Map(), errors: [parsed], functions: new Set<string>() };
-  if (parsed.ok && errors.length === 0) {
-    return { ok: true, expression: { ...span, tree: parsed.tree, references }, functions };
+  const typed = parsed.ok && scope.types ? checkTypes(parsed.tree, references, scope.types) : undefined;
+  const problems = errors.length > 0 ? errors : (typed?.errors ?? []);
+  if (parsed.ok && problems.length === 0) {
+    const expression = { ...span, tree: parsed.tree, references, ...(typed && { types: typed.types }) };
+    return { ok: true, expression, functions };
   }
 
-  return { ok: false, errors: errors.map((error) => located(path, text, span.sourceStart + error.offset, error)) };
+  return { ok: false, errors: problems.map((error) => located(path, text, span.sourceStart + error.offset, error)) };
 }

@@ -7,6 +7,7 @@ import {
   IndexAccess,
   Literal,
   type Logical,
+  type Unary,
 } from "@actions/expressions/ast";
 import { TokenType } from "@actions/expressions/lexer";
 import { errorMessage } from "#util/error-message.ts";
@@ -20,6 +21,7 @@ import { positionAt } from "./position.ts";
 import { isOr, type Reference } from "./resolve.ts";
 import { SecretInExpression } from "./secrets.ts";
 import { same } from "./shape.ts";
+import { isFalseText } from "./types.ts";
 
 /** The run-time values of the contexts as plain JSON, such as `{steps: {build: {outputs: {tag: "v1"}}}}`. */
 export interface ContextValues {
@@ -142,7 +144,8 @@ export function evaluateCondition(condition: Condition, values: ContextValues, p
     if (expression.evaluator) return { ok: true, holds: expression.evaluator.holds(values, progress) };
 
     const functionTable = progress === undefined ? functions : withStatus(progress);
-    return { ok: true, holds: isTruthy(new LenientEvaluator(expression, values, functionTable).evaluate()) };
+    const evaluator = new LenientEvaluator(expression, values, functionTable);
+    return { ok: true, holds: evaluator.isTrue(evaluator.evaluate()) };
   } catch (error) {
     return { ok: false, message: errorAt(expression, text, error) };
   }
@@ -166,11 +169,28 @@ function errorAt(expression: Expression, text: string, error: unknown): string {
 class StrictEvaluator extends Evaluator {
   readonly #references: ReadonlyMap<Expr, Reference>;
   readonly #values: ContextValues;
+  readonly #rejectsFalseText: boolean;
 
   constructor(expression: Expression, values: ContextValues, functionTable = functions) {
     super(expression.tree, new data.Dictionary(), functionTable);
     this.#references = expression.references;
     this.#values = values;
+    this.#rejectsFalseText = expression.types !== undefined;
+  }
+
+  /** Uses a value as a condition. The string `false` can mean "no" or "not empty", so it is an error. */
+  isTrue(value: data.ExpressionData): boolean {
+    if (this.#rejectsFalseText && value instanceof data.StringData && isFalseText(value.value)) {
+      throw new Error(
+        `the string '${value.value}' is used as a condition; write VALUE == 'true' to test a Boolean, or VALUE != '' to test whether it is set`,
+      );
+    }
+
+    return isTruthy(value);
+  }
+
+  override visitUnary(node: Unary): data.ExpressionData {
+    return new data.BooleanData(!this.isTrue(this.eval(node.expr)));
   }
 
   override visitContextAccess(node: ContextAccess): data.ExpressionData {
@@ -205,15 +225,14 @@ class StrictEvaluator extends Evaluator {
 
   /** In `a || b`, a missing name in `a` counts as no value, because the author provided a fallback. */
   override visitLogical(node: Logical): data.ExpressionData {
-    if (!isOr(node)) return super.visitLogical(node);
-
     for (const arg of node.args.slice(0, -1)) {
-      const value = this.#optional(arg);
-      if (value !== undefined && isTruthy(value)) return value;
+      const value = isOr(node) ? this.#optional(arg) : this.eval(arg);
+      // `||` passes the string `false` on, so that it can still provide a fallback.
+      if (value !== undefined && (isOr(node) ? isTruthy(value) : !this.isTrue(value))) return value;
     }
 
     const last = node.args.at(-1);
-    if (last === undefined) throw new Error("|| without operands");
+    if (last === undefined) throw new Error(`${node.operator.lexeme} without operands`);
     return this.eval(last);
   }
 

@@ -266,7 +266,7 @@ function lastLink(
 }
 
 /** Offset of the first token of a node that has one. */
-function offsetOf(node: Expr): number {
+export function offsetOf(node: Expr): number {
   if (node instanceof Literal) return node.token.range.start.column;
   if (node instanceof ContextAccess) return node.name.range.start.column;
   if (node instanceof IndexAccess) return offsetOf(node.expr);

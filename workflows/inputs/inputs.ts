@@ -134,7 +134,7 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
     }
     case "boolean":
       for (const [truth, words] of truthWords) {
-        if (text === truth || words.includes(text.toLowerCase())) return { ok: true, value: truth === "true" };
+        if ([truth, ...words].includes(text.toLowerCase())) return { ok: true, value: truth === "true" };
       }
 
       return { ok: false, message: `${displayValue} is neither true nor false`, advice: "Use true or false." };

@@ -1,6 +1,7 @@
 import type { JobBatch } from "#api/kinds/job.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid, required } from "#api/validation/rule.ts";
+import { hasFirstRules } from "#api/workflows/rules-version.ts";
 import type { Work } from "#util/work.ts";
 import { type FieldError, under } from "../compile/field-error.ts";
 import { compileSingleArtifact } from "../compile/references.ts";
@@ -9,6 +10,8 @@ import { runtimeName } from "../compile/runtime-name.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { BatchWork } from "../plan.ts";
+import { languageOf } from "../script/language.ts";
+import { onlyCommentErrors } from "../script/only-comment.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
 
@@ -86,7 +89,11 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
           path: under(path, "batch", "itemsFrom"),
           errors,
         });
-  const pipefail = job.defaults?.run?.shell === "bash" && !run.startsWith("#!");
+  const isOldRun = hasFirstRules(workflow.compileOptions);
+  const language = languageOf(run, workflow.compileOptions.languageOf?.(runsOn.template.text));
+  if (!isOldRun) errors.push(...onlyCommentErrors(run, language, under(path, "batch", "run")));
+
+  const pipefail = !isOldRun || (job.defaults?.run?.shell === "bash" && !run.startsWith("#!"));
   return {
     work: {
       kind: "batch",

@@ -5,6 +5,7 @@ import type { JobGraph } from "../compile/graph.ts";
 import type { Sources } from "../compile/references.ts";
 import type { Template } from "../expressions/compile.ts";
 import type { JobScopes } from "../expressions/scopes.ts";
+import type { InputPlan } from "../inputs/inputs.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { CompileOptions } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
@@ -17,6 +18,7 @@ export interface Workflow extends Required<Sources> {
   /** Names of its inputs and of its variables. */
   readonly inputs: readonly string[];
   readonly variables: readonly string[];
+  readonly declaredInputs: ReadonlyMap<string, InputPlan>;
   readonly uses: Uses;
   readonly compileOptions: CompileOptions;
 }

@@ -52,7 +52,13 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   }
 
   const runtime = name === undefined || runsOn.expressions.length > 0 ? undefined : compileOptions.languageOf?.(name);
-  const { steps, errors: stepErrors } = yield* compileSteps(specs, { path, runtime, scopes: scopes.step, uses });
+  const { steps, errors: stepErrors } = yield* compileSteps(specs, {
+    path,
+    runtime,
+    scopes: scopes.step,
+    uses,
+    rulesVersion: compileOptions.rulesVersion,
+  });
   errors.push(...stepErrors);
   const withArtifacts = steps.map((step): StepPlan => {
     const spec = specs[step.index];

@@ -1,11 +1,9 @@
 import { errorMessage } from "#util/error-message.ts";
 import { isObject } from "#util/json.ts";
-import { toData } from "../expressions/data.ts";
-import { isEqual } from "../expressions/equal.ts";
 import type { ContextValues } from "../expressions/evaluate.ts";
-import { same } from "../expressions/shape.ts";
 import { evaluateValueTemplate } from "../expressions/value.ts";
 import type { JobPlan, MatrixInstance, MatrixPlan, WorkflowPlan } from "../plan.ts";
+import { computedEntryProblem, contains, keyIn, type Values } from "./entries.ts";
 
 /** The maximum number of instances of a job, as on GitHub. */
 export const maxInstances = 256;
@@ -39,6 +37,9 @@ export function instancesOf(job: string, matrix: MatrixPlan, values: ContextValu
   const result = evaluateValueTemplate(matrix.value, values);
   if (!result.ok) return failed(result.message, [], "Check the values that the matrix is computed from.");
 
+  const problem = matrix.hasFirstRules ? undefined : computedEntryProblem(result.value);
+  if (problem !== undefined) return { ok: false, ...problem };
+
   const advice = "To accept an empty matrix, set strategy.allow-empty to true.";
   return expandComputed(job, result.value, matrix.allowEmpty, advice);
 }
@@ -48,8 +49,6 @@ function expandComputed(job: string, matrix: unknown, allowEmpty: boolean, advic
   if (expanded.ok || !expandMatrix(job, matrix, { allowEmpty: true }).ok) return expanded;
   return { ...expanded, advice: adviceIfEmpty };
 }
-
-type Values = Readonly<Record<string, unknown>>;
 
 const failed = (message: string, path: readonly (string | number)[] = [], advice = form) => ({
   ok: false as const,
@@ -128,30 +127,6 @@ function combinations(lists: readonly (readonly [key: string, values: readonly u
   for (const [key, values] of lists) rows = rows.flatMap((row) => values.map((value) => ({ ...row, [key]: value })));
   return rows;
 }
-
-/**
- * Reports whether the row contains all members of the part with equal values. Nested objects may also match partially.
- * Equality is the same as `==` in expressions, so `18` equals `"18"` and `linux` equals `Linux`. Keys are
- * case-insensitive.
- */
-function contains(row: unknown, part: unknown): boolean {
-  if (isObject(row) && isObject(part)) {
-    return Object.entries(part).every(([name, value]) => {
-      const key = keyIn(row, name);
-      return key !== undefined && contains(row[key], value);
-    });
-  }
-
-  if (Array.isArray(row) && Array.isArray(part)) {
-    return row.length === part.length && row.every((item, index) => contains(item, part[index]));
-  }
-
-  return isEqual(toData(row), toData(part));
-}
-
-/** Returns a key as it is spelled in the map. */
-const keyIn = (map: Values, name: string): string | undefined =>
-  Object.hasOwn(map, name) ? name : Object.keys(map).find((key) => same(key, name));
 
 /**
  * Adds each map to every combination whose original values it does not change. A map that fits no combination becomes a

@@ -13,22 +13,14 @@ const sources: Record<string, { text: string; language: Language; options?: Scri
   "a script for bash ends at the first failure, on the line that is there": {
     text: "a\nb",
     language: "bash",
-    want: "set -e; a\nb",
+    want: "set -eo pipefail; a\nb",
   },
   "a script for sh also ends at the first failure": { text: "a", language: "sh", want: "set -e; a" },
-  "shell: bash enables pipefail": {
-    text: "a | b",
+  "a #! line stays the first": {
+    text: "#!/bin/bash -u\na",
     language: "bash",
-    options: { shell: "bash" },
-    want: "set -eo pipefail; a | b",
+    want: "#!/bin/bash -u\nset -eo pipefail; a",
   },
-  "shell: sh does not enable pipefail": {
-    text: "a | b",
-    language: "sh",
-    options: { shell: "sh" },
-    want: "set -e; a | b",
-  },
-  "a #! line stays the first": { text: "#!/bin/bash -u\na", language: "bash", want: "#!/bin/bash -u\nset -e; a" },
   "a #! line alone stays alone": { text: "#!/bin/sh", language: "sh", want: "#!/bin/sh" },
   "Python is left as it is": { text: "a = 1", language: "python", want: "a = 1" },
   "an unknown program gets a script without expressions unchanged": { text: "a", language: "other", want: "a" },
@@ -60,11 +52,22 @@ test("a step fails at its first failed command", () => {
 });
 
 test.each([
-  ["the default bash continues after a failure in the middle of a pipeline", undefined, "ab"],
-  ["bash that is asked for by name does not", "bash", "aexit 1"],
-] as const)("%s", (_, shell, want) => {
-  const source = sourceOf("printf a\nfalse | true\nprintf b", "bash", { shell });
-  expect(runSource("bash", source, [""]).printed).toEqual([want]);
+  ["bash", true, "aexit 1"],
+  ["sh", true, "aexit 1"],
+  ["bash", false, "ab"],
+  ["sh", false, "ab"],
+] as const)("a failure inside a pipeline of %s, with pipefail: %s", (language, pipefail, want) => {
+  const source = sourceOf("printf a\nfalse | true\nprintf b", language, { pipefail });
+  expect(runSource(language, source, [""]).printed).toEqual([want]);
+});
+
+test.each([
+  ['echo -n "a\\tb" {c,d}'],
+  ['printf "%s" "$(false; echo reached)" @'],
+  ['set -- "$0"; test -f "$1"; x=$(false; echo reached); echo "$x"'],
+])("a pipeline does not change what sh does with %s", (command) => {
+  const printed = (last: string) => runSource("sh", sourceOf(`#!/bin/sh\n${command}\n${last}`, "sh"), ["v"]).printed;
+  expect(printed("true | true")).toEqual(printed("true"));
 });
 
 test("shell messages have the line numbers of the user's script", () => {

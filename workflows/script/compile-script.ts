@@ -4,12 +4,13 @@ import { tooLong } from "#api/validation/rule.ts";
 import type { FieldError } from "../compile/field-error.ts";
 import type { Expression, Template } from "../expressions/compile.ts";
 import { located } from "../expressions/position.ts";
-import type { Shell } from "../plan.ts";
+import { type BooleanUse, booleanProblem, booleanUseOf } from "./booleans.ts";
 import type { Language } from "./language.ts";
 import { placeInNode } from "./node.ts";
 import { type Placement, type Placer, type Rejection, ScriptParseError } from "./placement.ts";
 import { placeInPython } from "./python.ts";
 import { placeInShell, sitesInShell } from "./shell.ts";
+import { shellOptions } from "./shell-options.ts";
 import { shellPlacements } from "./shell-placements.ts";
 import { namesProgram, type Site } from "./shell-values.ts";
 import { arrayOf, isWords, type WordsForm } from "./words.ts";
@@ -21,6 +22,8 @@ export interface ScriptVariable {
   readonly words?: WordsForm;
   /** The positions in a shell script that the value must be checked against when it is known. */
   readonly sites?: readonly Site[];
+  /** How Python or JavaScript code uses the value, which decides whether the value may be false. */
+  readonly uses?: readonly BooleanUse[];
 }
 
 /**
@@ -39,8 +42,8 @@ export interface Script {
 export interface ScriptOptions {
   /** Names of variables that the step sets itself. */
   readonly taken?: Iterable<string>;
-  /** The step's `shell`, if it is set. */
-  readonly shell?: Shell | undefined;
+  /** Whether a failed command inside a pipeline ends a shell script. Defaults to true. */
+  readonly pipefail?: boolean;
 }
 
 export type ScriptResult =
@@ -58,8 +61,7 @@ const placers: Readonly<Record<Exclude<Language, "other">, Placer>> = {
 };
 
 /**
- * Compiles a step's script. As on GitHub, bash and sh scripts exit at the first failed command (`bash -e`), and an
- * explicit `shell: bash` also enables `pipefail` (`bash -eo pipefail`).
+ * Compiles a step's script. Shell scripts exit at the first failed command.
  *
  * @param path the field's path, such as `spec.jobs.build.steps[0].run`
  */
@@ -67,7 +69,7 @@ export function compileScript(
   template: Template,
   language: Language,
   path: string,
-  { taken = [], shell }: ScriptOptions = {},
+  { taken = [], pipefail = true }: ScriptOptions = {},
 ): ScriptResult {
   const { text, expressions } = template;
   const replaced =
@@ -77,8 +79,10 @@ export function compileScript(
   if (!replaced.ok) return replaced;
 
   const arrays = replaced.variables.flatMap(({ name, words }) => (words === "array" ? [arrayOf(name)] : []));
-  const begin = `${arrays.join("")}set ${shell === "bash" ? "-eo pipefail" : "-e"}; `;
-  const source = language === "bash" || language === "sh" ? beginWith(replaced.source, begin) : replaced.source;
+  const source =
+    language === "bash" || language === "sh"
+      ? beginWith(replaced.source, arrays.join("") + shellOptions(language, replaced.source, pipefail))
+      : replaced.source;
   if (source.length > maxSource) {
     const message = `the script has ${source.length} characters including its variables, but the limit is ${maxSource}`;
     const advice = "Move part of the script to a file, for example in a Git repository that the step checks out.";
@@ -104,16 +108,31 @@ function replace(template: Template, language: Language, path: string, taken: It
     return { ok: false as const, errors: [located(path, text, placements.offset, placements)] };
   }
 
+  const uses = expressions.map((expression, index) => booleanUseOf(text, expression, placements[index]));
   const errors = expressions.flatMap((expression, index) => {
     const placement = placements[index];
     const problem =
-      placement !== undefined && "message" in placement ? placement : misplacedWords(expression, placement);
+      placement !== undefined && "message" in placement
+        ? placement
+        : (misplacedWords(expression, placement) ?? booleanProblem(expression, uses[index], language));
     return problem === undefined ? [] : [located(path, text, expression.start, problem)];
   });
   if (errors.length > 0) return { ok: false as const, errors };
 
   const { source, variables } = substitute(text, expressions, placements, namePrefix(text, taken), language);
-  return { ok: true as const, source, variables: withSites(variables, template, language) };
+  return { ok: true as const, source, variables: withUses(withSites(variables, template, language), template, uses) };
+}
+
+function withUses(
+  variables: readonly ScriptVariable[],
+  { expressions }: Template,
+  allUses: readonly (BooleanUse | undefined)[],
+): readonly ScriptVariable[] {
+  if (allUses.every((use) => use === undefined)) return variables;
+  return variables.map((variable) => {
+    const isSame = (index: number) => expressions[index]?.source.trim() === variable.expression.source.trim();
+    return { ...variable, uses: allUses.flatMap((use, index) => (use && isSame(index) ? use : [])) };
+  });
 }
 
 function withSites(

@@ -1,4 +1,5 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { hasFirstRules } from "#api/workflows/rules-version.ts";
 import { baseName } from "#util/paths.ts";
 
 /** A script's interpreter. `other` is any program with unknown syntax. */
@@ -29,13 +30,28 @@ export function shebangLanguage(text: string): Language | undefined {
 }
 
 /**
- * Returns the language of a Runtime's scripts that have no `#!` line. This is its interpreter, or bash for the built-in
- * executor.
+ * Returns the language of a Runtime's scripts that have no `#!` line. This is its interpreter, the shell in its command,
+ * or bash for the built-in executor.
+ *
+ * @param rules the rules of a run that has started
  */
-export function runtimeLanguage(spec: Pick<RuntimeSpec, "server">): Language {
+export function runtimeLanguage(spec: Pick<RuntimeSpec, "server">, rules: { rulesVersion?: number } = {}): Language {
   const { type = "Injected", interpreter, command } = spec.server ?? {};
   if (interpreter !== undefined) return interpreter;
-  return command === undefined && type === "Injected" ? "bash" : "other";
+  if (type !== "Injected") return "other";
+  if (command === undefined) return "bash";
+  return hasFirstRules(rules) ? "other" : shellOf(command);
+}
+
+/** Recognizes a shell that runs the script itself, such as `[sh, -x]` or `[busybox, sh]`, but not a wrapper script. */
+function shellOf(command: readonly string[]): Language {
+  const isLauncher = ["busybox", "env"].includes(baseName(command[0] ?? ""));
+  const [program = "", ...options] = command.slice(isLauncher ? 1 : 0);
+  const language = programs.get(baseName(program));
+  const hasOnlyOptions = options.every((option) =>
+    /^(?:-[aeflouvx]+|--(?:login|noprofile|norc)|pipefail)$/.test(option),
+  );
+  return (language === "bash" || language === "sh") && hasOnlyOptions ? language : "other";
 }
 
 /**

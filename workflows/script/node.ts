@@ -1,7 +1,9 @@
 import type { Span } from "../expressions/template.ts";
 import { Cursor, type Placement, placed, type Rejection, ScriptParseError } from "./placement.ts";
 
-const inCode: Placement = { write: (name) => `process.env["${name}"]` };
+const write = (name: string) => `process.env["${name}"]`;
+const inCode: Placement = { write, isOperand: true };
+const inComment: Placement = { write };
 export const inTemplate: Placement = { write: (name) => `\${process.env["${name}"]}` };
 
 export const inString: Rejection = {
@@ -79,7 +81,7 @@ class NodeReader extends Cursor {
 
   #readComment(close: string, extra: number): void {
     const found = this.text.indexOf(close, this.at + 2);
-    this.placeUntil(found < 0 ? this.end : found + extra, inCode);
+    this.placeUntil(found < 0 ? this.end : found + extra, inComment);
   }
 
   #readString(quote: string): void {

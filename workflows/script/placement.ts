@@ -1,7 +1,13 @@
 import type { Span } from "../expressions/template.ts";
 
 /** How to write an expression at its position in a script, or why it is not allowed there. */
-export type Placement = { readonly write: (variable: string) => string } | Rejection;
+export type Placement =
+  | {
+      readonly write: (variable: string) => string;
+      /** Set in Python or JavaScript code, where the value is a string that the program can mistake for a Boolean. */
+      readonly isOperand?: true;
+    }
+  | Rejection;
 
 export interface Rejection {
   readonly message: string;

@@ -2,10 +2,11 @@ import type { Span } from "../expressions/template.ts";
 import { Cursor, type Placement, placed, type Rejection, ScriptParseError } from "./placement.ts";
 
 /** Valid wherever Python takes a value; needs no import. */
-const inCode: Placement = { write: (name) => `__import__("os").environ["${name}"]` };
+const write = (name: string) => `__import__("os").environ["${name}"]`;
+const inCode: Placement = { write, isOperand: true };
 
 /** A comment ends with its line, and the reference has no line break. */
-const inComment = inCode;
+const inComment: Placement = { write };
 
 export const inString: Rejection = {
   message: "an expression cannot appear inside a Python string",

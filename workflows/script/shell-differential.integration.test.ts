@@ -14,7 +14,8 @@ test.each(["bash", "sh"] as const)("%s parses every position as the reader does"
   fc.assert(
     fc.property(fc.array(shellScripts, { minLength: 1, maxLength: 2 }), (scripts) => {
       const script = scripts.map((script) => `${script}\nprintf ' %s\\n' @ '@'\n`).join("");
-      const result = compileScript(templateOf(script), shell, "run");
+      // With pipefail, a script for an old sh would run in bash.
+      const result = compileScript(templateOf(script), shell, "run", { pipefail: false });
       if (!result.ok) throw new Error(`${result.errors[0]?.message}\n${result.errors[0]?.advice}\n${script}`);
 
       const { printed } = runSource(shell, `set -e; ${script.replaceAll("@", "w")}`, ["w"]);

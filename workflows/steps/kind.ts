@@ -15,6 +15,7 @@ export interface StepCompileContext {
   /** Language of the Runtime's scripts, if known. */
   readonly runtime: Language | undefined;
   readonly uses: Uses;
+  readonly rulesVersion?: number | undefined;
 }
 
 export interface CompiledWork<Work> {

@@ -1,10 +1,12 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { hasFirstRules } from "#api/workflows/rules-version.ts";
 import { type FieldError, listOf, under } from "../compile/field-error.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import type { ScriptWork, Shell } from "../plan.ts";
 import { compileScript } from "../script/compile-script.ts";
 import { languageOf } from "../script/language.ts";
+import { onlyCommentErrors } from "../script/only-comment.ts";
 import type { CompiledWork, StepCompileContext, StepKind } from "./kind.ts";
 
 /** The valid values of `shell`. */
@@ -53,17 +55,22 @@ function compileRun({ run: text = "", shell }: StepSpec, context: StepCompileCon
     errors.push(invalid(under(step, "shell"), "the script already selects its interpreter with a #! line", advice));
   }
 
-  const shellPart = knownShell === undefined ? {} : { shell: knownShell };
+  const language = knownShell ?? languageOf(text, runtime);
+  if (!hasFirstRules(context)) errors.push(...onlyCommentErrors(text, language, path));
+
+  const settings = {
+    ...(knownShell && { shell: knownShell }),
+    ...(hasFirstRules(context) && { hasFirstRules: true as const }),
+  };
   // Most scripts have no expressions, and then no scope is needed.
-  if (!text.includes("${{")) return { work: { kind: "run", run: { text, expressions: [] }, ...shellPart }, errors };
+  if (!text.includes("${{")) return { work: { kind: "run", run: { text, expressions: [] }, ...settings }, errors };
 
   const { template, errors: problems } = compileTemplate(text, scopes.rest, path, "anywhere");
   errors.push(...problems);
-  const language = knownShell ?? languageOf(text, runtime);
   if (problems.length === 0 && language !== undefined) {
-    const script = compileScript(template, language, path, { shell: knownShell });
+    const script = compileScript(template, language, path, { pipefail: !hasFirstRules(context) || shell === "bash" });
     if (!script.ok) errors.push(...script.errors);
   }
 
-  return { work: { kind: "run", run: template, ...shellPart }, errors };
+  return { work: { kind: "run", run: template, ...settings }, errors };
 }

@@ -2,11 +2,13 @@ import { type EnvVar, RunSpec } from "#api/kinds/run.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import type { Expression } from "../expressions/compile.ts";
-import { type ContextValues, evaluateExpression, evaluateTemplate } from "../expressions/evaluate.ts";
+import { type ContextValues, evaluateExpression, evaluateTemplate, evaluateValue } from "../expressions/evaluate.ts";
 import { ExternalValue } from "../expressions/external-value.ts";
 import { limits } from "../expressions/limits.ts";
 import { SecretReference } from "../expressions/secrets.ts";
+import { isFalseText } from "../expressions/types.ts";
 import type { EnvPlan } from "../plan.ts";
+import { falseValueProblem } from "../script/booleans.ts";
 import type { Script } from "../script/compile-script.ts";
 import { checkCertainUse, checkValue, namesProgram } from "../script/shell-values.ts";
 import { encodeWords, splitWords } from "../script/words.ts";
@@ -105,7 +107,7 @@ export function scriptVariables(
     if (error !== undefined) return { ok: false, message: error };
   }
 
-  for (const { name, expression, words, sites = [] } of script.variables) {
+  for (const { name, expression, words, sites = [], uses = [] } of script.variables) {
     const placeholder = placeholderOf(expression, values);
     if (placeholder !== undefined) {
       if (placeholder instanceof ExternalValue) variables.push({ name, valueFrom: placeholder.required });
@@ -118,6 +120,10 @@ export function scriptVariables(
     if (!result.ok) return result;
 
     const what = `\`${expression.source.trim()}\``;
+    const typed = isFalseText(result.value) ? evaluateValue(expression, values, script.text) : undefined;
+    const misread = typed?.ok ? falseValueProblem(typed.value, uses) : undefined;
+    if (misread !== undefined) return { ok: false, message: `${what}: ${misread}` };
+
     const encoded = words === undefined ? result : encodeWords(result.value, words);
     if (!encoded.ok) return { ok: false, message: `${what}: ${encoded.message}` };
 

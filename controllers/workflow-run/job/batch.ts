@@ -9,6 +9,7 @@ import { batches } from "#api/resources.ts";
 import { reportsPodProblem } from "#api/runtimes/pod-problem.ts";
 import { whyNeverFits } from "#api/runtimes/spec.ts";
 import { needsAction } from "#api/status/action-required.ts";
+import { rulesVersionOf } from "#api/workflows/rules-version.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { ChildProgress } from "#machines/job-workflow/machine.ts";
 import { resolveReference } from "#workflows/artifacts/artifacts.ts";
@@ -102,7 +103,8 @@ function buildBatch(
   if (!environment.ok) return environment;
 
   const found = context.runtimeOf(runtime.value);
-  const language = languageOf(work.run, found && runtimeLanguage(found.spec));
+  const rulesVersion = rulesVersionOf(context.root ?? context.run);
+  const language = languageOf(work.run, found && runtimeLanguage(found.spec, { rulesVersion }));
   if (language === undefined) {
     return { ok: false, message: `Runtime ${runtime.value} does not exist`, waitsForRuntime: true };
   }
@@ -112,8 +114,9 @@ function buildBatch(
 
   const artifactInputs = sourceInputs(context);
   const install = installOf(context.plan, context.job);
-  const shell = work.pipefail && language === "bash" ? language : undefined;
-  const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
+  const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", {
+    pipefail: work.pipefail,
+  });
   if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
 
   const script = compiled.script.source;

@@ -1,3 +1,4 @@
+import { rulesVersionOf } from "#api/workflows/rules-version.ts";
 import { resolveArtifacts } from "#workflows/artifacts/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/children/run.ts";
 import type { ContextValues } from "#workflows/expressions/evaluate.ts";
@@ -96,9 +97,10 @@ export function buildRun(context: StepContext): ChildRunResult {
   }
 
   const found = context.runtimeOf(runtime.value);
+  const rulesVersion = rulesVersionOf(context.root ?? run);
   return childRun({
     ...child,
-    language: found && (containerOf(context) ? "sh" : runtimeLanguage(found.spec)),
+    language: found && (containerOf(context) ? "sh" : runtimeLanguage(found.spec, { rulesVersion })),
     values: values.values,
     outerValues: () => callerValues(context),
     literals: () => literalValues(context.plan, job, parent ? [parent, step] : [step]),

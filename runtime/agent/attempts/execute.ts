@@ -4,6 +4,7 @@ import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import { retentionDirectory } from "#api/artifacts/retention.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
+import { explainExitCode } from "#api/logs/exit-message.ts";
 import { limitAmounts } from "#api/runs/limits.ts";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
@@ -215,7 +216,9 @@ export function exitEvent(exit: ExecutionExit, log: RunLog): AttemptEvent {
   }
 
   const how = [
-    exit.signal === undefined ? undefined : `ended by ${exit.signal}${exit.outOfMemory ? " (OOMKilled)" : ""}`,
+    exit.signal === undefined
+      ? explainExitCode(exit.exitCode)
+      : `ended by ${exit.signal}${exit.outOfMemory ? " (OOMKilled)" : ""}`,
     exit.message || undefined,
     log.stderrTail() || (exit.exitCode !== 0 && log.stdoutTail()) || undefined,
   ];

@@ -1,7 +1,9 @@
 /** Turns what a worker printed for an item into the line that is stored for it. */
+
 import { isUtf8 } from "node:buffer";
 import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
+import { explainExitCode } from "#api/logs/exit-message.ts";
 import { type TextMask, textMask } from "#runtime/logs/text-mask.ts";
 import { JsonDepthError, jsonProblem, parseJson } from "#util/json.ts";
 import { clip, maxMessageLength } from "#util/text.ts";
@@ -49,7 +51,8 @@ export function endOf(note: string): ItemEnd | undefined {
   if (note === "l") return failure("OutputsTooLarge", `the return value is larger than ${maxItemOutputBytes} bytes`);
   if (/^x\d{1,3}o?$/.test(note)) {
     const exitCode = Number.parseInt(note.slice(1), 10);
-    return exitCode === 0 ? { exitCode } : { exitCode, ...failure("ExitNonZero", `exit code ${exitCode}`) };
+    const message = [`exit code ${exitCode}`, explainExitCode(exitCode)].filter(Boolean).join(": ");
+    return exitCode === 0 ? { exitCode } : { exitCode, ...failure("ExitNonZero", message) };
   }
 
   try {

@@ -290,6 +290,20 @@ async function loaded(started: Promise<Worker>): Promise<Worker> {
   return worker;
 }
 
+test.each([
+  ["", "false | cat; echo done", "exited with code 1"],
+  ["", "seq 1000000 | head -n 1", "exited with code 141; broken pipe"],
+  ["set +e", "false; false | cat", "exited with code 1"],
+])("bash: after %j, a failure inside a pipeline fails %j", async (head, body, message) => {
+  const worker = await loaded(bash(`${head}\nhandle() { ${body}; }`));
+  expect(await failure(call(worker, ""))).toMatchObject({ message: expect.stringContaining(message) });
+});
+
+test("bash: a file can let its commands fail", async () => {
+  const worker = await loaded(bash("set +e\nhandle() { false | cat; echo done; }"));
+  expect((await call(worker, "")).text).toBe("done\n");
+});
+
 test("bash: the file's strict mode and variables apply to the function, but not to its worker", async () => {
   const head = "set -euo pipefail; IFS=$'\\n\\t'; id=1 input=2 mark=3 file=4 function=5";
   const worker = await loaded(bash(`${head}\nhandle() { (exit "$(cat)"); echo "$id$input$mark$file$function"; }`));

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { explainExitCode } from "#api/logs/exit-message.ts";
 import { CallFailedError, type CallFailure, type FunctionCall, type FunctionResponse } from "./call.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
 
@@ -84,7 +85,7 @@ export class ShellLink implements Worker {
     if (exitCode !== 0) {
       throw new CallFailedError(
         "HandlerFailed",
-        `the function exited with code ${exitCode}; check its log for details`,
+        `the function exited with code ${exitCode}; ${explainExitCode(exitCode) ?? "check its log for details"}`,
       );
     }
 

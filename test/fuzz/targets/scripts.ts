@@ -57,8 +57,8 @@ export const scripts = (compile: typeof compileScript = compileScript) =>
       }
 
       const { variables } = result.script;
-      // The option that makes a shell exit at the first failed command.
-      const source = result.script.source.replace("set -e; ", "");
+      // The options that make a shell exit at the first failed command.
+      const source = result.script.source.replace(/set -e(o pipefail|; command set -o pipefail .*? 126; \})?; /, "");
       assert(!source.includes("${{"), "no expression is left");
       assert.equal(variables.length, new Set(template.expressions.map((expression) => expression.source.trim())).size);
       let from = 0;

@@ -76,7 +76,7 @@ export const ci: New<Workflow> = {
         }),
         strategy: {
           "fail-fast": false,
-          matrix: { os: ["linux", "windows"], node: [20, 22, 24], shard: [1, 2, 3, 4, 5] },
+          matrix: { node: [20, 22, 24], os: ["linux", "windows"], shard: [1, 2, 3, 4, 5] },
         },
       },
       staging: { needs: ["build"], uses: "deploy" },

@@ -113,7 +113,7 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     const { out } = await krtInProcess(fixture.cluster.cluster.kubeconfig, ["workflow", "watch", "ci-1"]);
     expect(out.split("\n\n").at(-2)?.split("\n")).toEqual(
       expect.arrayContaining([
-        `test.23/unit (os: windows, node: 22, shard: 4) failed: ${testError}`,
+        `test.18/unit (node: 22, os: windows, shard: 4) failed: ${testError}`,
         expect.stringMatching(/^staging\/migrate\/apply failed: exit code \d+$/),
         `  end of stderr: ${migrationError}`,
       ]),
@@ -137,7 +137,7 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     const page = await open("ci-1/test");
     const instances = navigation(page, "Matrix instances").getByRole("link");
     await eventually(() => instances.count()).toBe(30);
-    expect(await instances.first().textContent()).toMatch(/Failed.*os: windows, node: 22, shard: 4/);
+    expect(await instances.first().textContent()).toMatch(/Failed.*node: 22, os: windows, shard: 4/);
     await instances.first().click();
     await expectOnScreen(logLine(page, testError));
     const { y = 0, height = 0 } = (await page.getByRole("log").boundingBox()) ?? {};
@@ -195,7 +195,7 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     await page.keyboard.press("ArrowDown");
     await page.keyboard.press("Enter");
     await logLine(page, testError).waitFor();
-    expect(await focusedText(page)).toContain("windows, 22, 4");
+    expect(await focusedText(page)).toContain("22, windows, 4");
     expect(await page.evaluate("scrollY")).toBe(100);
     await page.getByRole("button", { name: "Skip job" }).waitFor();
     const stops: string[] = [];

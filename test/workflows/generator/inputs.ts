@@ -20,7 +20,7 @@ export const inputScope: Scope = {
 export function generateInputs(random: RandomStream): Record<string, string | number | boolean> {
   const values = {
     text: random.pick(["red", "green", "blue"]),
-    flag: random.chance(0.3),
+    flag: random.pick([true, "True", false, false, false, "FALSE"]),
     count: random.int(1, 3),
     target: random.pick(["test", "live", "live"]),
     list: random.pick(["[]", "[2]", "[2,1]", "[3,1]", "[1,2,3]"]),

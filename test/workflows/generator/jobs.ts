@@ -134,12 +134,15 @@ function generateStrategy(
   const isComputed = lists.length > 0 && random.chance(0.5);
   const matrix = {
     size: isComputed ? embed(`fromJSON(${random.pick(lists)})`) : [1, 2, 3].slice(0, random.int(2, 3)),
-    // The axes are in alphabetical order, because Kubernetes does not keep the order of keys.
+    // The instances follow the alphabetical order of the keys, in which this key comes first.
+    ...(random.chance(0.15) && { area: ["north", "south"] }),
     ...(random.chance(0.15) && {
       system: ["linux", "mac"],
       exclude: [random.pick([{ size: 1, system: "mac" }, { system: "Linux" }])],
     }),
     ...(random.chance(0.2) && { include: [random.pick([{ size: 4 }, { size: 2, extra: "two" }, { extra: "all" }])] }),
+    // A literal matrix with this entry would be rejected, and a computed matrix fails its job.
+    ...(isComputed && random.chance(0.1) && { include: [{ size: [4, 5] }] }),
   };
   return {
     matrix,

@@ -47,6 +47,8 @@ export function generateSteps(context: GeneratorContext, owner: StepOwner): { st
       ...(random.chance(index === 1 ? 0.1 : 0.45) && { if: generateCondition(random, scope) }),
       ...(kind === "gate" ? generateGate(context, isPlainGate) : generateWork(context, { ...owner, scope }, kind, id)),
     });
+    if (kind !== "gate" && random.chance(0.15)) testBareOutput(random, steps);
+
     const output = isPlainGate ? `steps.${id}.outcome` : `steps.${id}.outputs.${kind === "gate" ? "ok" : "value"}`;
     outputs.push(output);
     scope = mergeScopes(scope, {
@@ -56,6 +58,16 @@ export function generateSteps(context: GeneratorContext, owner: StepOwner): { st
   }
 
   return { steps, output: embed(random.pick(outputs)) };
+}
+
+/** Makes the last step test an output of the script before it. The text `false` fails that step. */
+function testBareOutput(random: GeneratorContext["random"], steps: StepSpec[]): void {
+  const [writer, reader] = steps.slice(-2);
+  if (writer?.run === undefined || reader === undefined) return;
+
+  const text = random.pick(["true", "false", "False", "no", ""]);
+  writer.run = writer.run.replace(/^.*/, (line) => `${line}\nsim output ready ${text}`.trim());
+  reader.if = `${random.pick(["", "!"])}steps.${writer.id}.outputs.ready`;
 }
 
 function generateGate({ random, approvers }: GeneratorContext, isPlain: boolean): StepSpec {
@@ -117,7 +129,12 @@ function generateScript(
     if (kind === "matrix") tests.push("matrix.size == 1 && run.attempt == 1", "matrix.size == 2 && job.attempt == 1");
 
     lines.push(
-      random.pick(["sim exits 3", "sim fails-until 2", ...tests.map((test) => `sim fails-if ${embed(test)}`)]),
+      random.pick([
+        "sim exits 3",
+        "sim exits 3 | cat",
+        "sim fails-until 2",
+        ...tests.map((test) => `sim fails-if ${embed(test)}`),
+      ]),
     );
   }
 

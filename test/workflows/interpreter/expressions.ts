@@ -26,10 +26,17 @@ export function tryEvaluate<T>(compute: () => T): T | undefined {
 
 export const looselyEqual = (a: unknown, b: unknown): boolean => String(a).toLowerCase() === String(b).toLowerCase();
 
+/** The text `false` is neither true nor false. */
+function isTrue(value: unknown): boolean {
+  if (typeof value === "string" && looselyEqual(value, false))
+    throw new EvaluationError("false is used as a condition");
+  return Boolean(value);
+}
+
 /** In ascending order of precedence. */
 const operators: readonly (readonly [string, (a: unknown, b: unknown) => unknown])[] = [
   ["||", (a, b) => a || b],
-  ["&&", (a, b) => a && b],
+  ["&&", (a, b) => (isTrue(a) ? b : a)],
   ["==", looselyEqual],
   ["!=", (a, b) => !looselyEqual(a, b)],
 ];
@@ -47,7 +54,7 @@ function evaluate(expression: string, contexts: Contexts, status?: Status): unkn
 
   function operand(): unknown {
     const token = tokens.shift() ?? "";
-    if (token === "!") return !operand();
+    if (token === "!") return !isTrue(operand());
     if (token === "fromJSON") return fromJson(operand());
     if (token === "join") return [operand()].flat().join();
     if (token.endsWith("()")) return token === "always()" || Reflect.get(status ?? {}, token.slice(0, -2));
@@ -82,10 +89,15 @@ function lookUp(path: string, contexts: Contexts): unknown {
 
 export const hasStatusFunction = (condition: unknown): boolean => /\w\(\)/.test(String(condition));
 
-/** Evaluates an `if`. */
+/** @throws EvaluationError if an `if` has no value, which fails its step */
+export const evaluateIf = (condition: unknown, contexts: Contexts, status?: Status): boolean =>
+  isTrue(evaluate(String(condition ?? true), contexts, status));
+
+/** Evaluates an `if`. A condition without a value does not skip its step, because the step fails instead. */
 export function holds(condition: unknown, contexts: Contexts, status: Status): boolean {
   return (
-    (hasStatusFunction(condition) || status.success) && Boolean(evaluate(String(condition ?? true), contexts, status))
+    (hasStatusFunction(condition) || status.success) &&
+    (tryEvaluate(() => evaluateIf(condition, contexts, status)) ?? true)
   );
 }
 

@@ -2,7 +2,16 @@ import type { StepSpec } from "#api/kinds/job.ts";
 import { isBuiltIn } from "./caches.ts";
 import { addedCleanupMs, cleanupLimit } from "./cleanup.ts";
 import { renderEnv } from "./env.ts";
-import { type Contexts, hasStatusFunction, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
+import {
+  type Contexts,
+  evaluateIf,
+  hasStatusFunction,
+  holds,
+  render,
+  renderAll,
+  type Status,
+  tryEvaluate,
+} from "./expressions.ts";
 import { anyStepRan } from "./failed-step.ts";
 import { runGate } from "./gate.ts";
 import { findDownloads, runScript } from "./script.ts";
@@ -179,6 +188,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
 }
 
 function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task<StepResult> {
+  if (tryEvaluate(() => evaluateIf(step.if, outer.contexts)) === undefined) return { phase: "Failed" };
+
   const scope = tryEvaluate(() => ({
     ...outer,
     env: { ...outer.env, ...renderEnv(step.env, outer.contexts) },

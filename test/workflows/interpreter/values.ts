@@ -13,7 +13,10 @@ export const declarationsOf = (spec: WorkflowSpec): Declarations =>
 export function resolveInputs({ inputs = {} }: Declarations, provided: Contexts): Contexts {
   const entries = Object.entries(inputs).map(([name, input]) => {
     const text = String(provided[name] ?? input.default ?? input.options?.[0] ?? "");
-    return [name, input.type === "boolean" ? text === "true" : input.type === "number" ? Number(text) : text];
+    return [
+      name,
+      input.type === "boolean" ? text.toLowerCase() === "true" : input.type === "number" ? Number(text) : text,
+    ];
   });
   return Object.fromEntries(entries);
 }
@@ -37,7 +40,7 @@ export function withOutputs(
   return { phase: phase === "Succeeded" && !isComplete ? "Failed" : phase, outputs };
 }
 
-/** Returns the values of each instance, by GitHub's rules. */
+/** Returns the values of each instance, by GitHub's rules but with the keys in alphabetical order. */
 export function expandMatrix({ strategy }: JobSpec, contexts: Contexts): Contexts[] {
   const {
     include = [],
@@ -50,12 +53,14 @@ export function expandMatrix({ strategy }: JobSpec, contexts: Contexts): Context
   const renderItem = (item: unknown) => (typeof item === "string" ? render(item, contexts) : item);
   let combinations: Contexts[] = [{}];
 
-  for (const [key, axis] of Object.entries(axes)) {
+  for (const [key, axis] of Object.entries(axes).sort(([a], [b]) => (a < b ? -1 : 1))) {
     const values: unknown[] = Array.isArray(axis) ? axis.map(renderItem) : JSON.parse(render(axis, contexts));
     if (values.length === 0) {
       if (!strategy?.["allow-empty"]) throw new EvaluationError(`${key} has no values`);
       return include.filter((entry) => key in entry);
     }
+
+    if (include.some((entry) => Array.isArray(entry[key]))) throw new EvaluationError(`${key} is a list in include`);
 
     combinations = combinations.flatMap((others) => values.map((value) => ({ ...others, [key]: value })));
   }
