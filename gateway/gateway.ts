@@ -68,7 +68,7 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
       addPortRoutes(gateway, { access, client, clock, portSite: options.portSite });
       addResourceRoutes(gateway, { callers, clock, shutdownSignal: shutdown.signal });
       const { deliveryMonitor: monitor = new DeliveryMonitor(options), deliveryLimits: limits } = options;
-      addWebhookRoute(gateway, { callers, clock, monitor, limits });
+      addWebhookRoute(gateway, { callers, clock, random, monitor, limits });
       addUploadRoutes(gateway, { callers, clock });
       addTaskRoutes(gateway, { callers, clock, random, shutdownSignal: shutdown.signal });
     },

@@ -5,7 +5,7 @@ import { Closed, type Infer, Text } from "#api/schema/contract.ts";
 import { Enum } from "#api/schema/kind.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isOverQuota, isTransient, StatusError } from "#kube/transport.ts";
-import type { Clock } from "#system/ports.ts";
+import type { Clock, Random } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { type Delivery, decideDelivery } from "./delivery.ts";
 
@@ -19,6 +19,7 @@ export type DeliveryResult = Infer<typeof DeliveryResult>;
 interface DeliverDeps {
   readonly client: Client;
   readonly clock: Clock;
+  readonly random: Random;
   /** Called with the namespace and the name of a run before it is created. Throws to reject the delivery. */
   readonly admitRun: (run: string) => void;
 }
@@ -29,10 +30,13 @@ interface DeliverDeps {
  *
  * @throws StatusError
  */
-export async function deliver(delivery: Delivery, { client, clock, admitRun }: DeliverDeps): Promise<DeliveryResult> {
+export async function deliver(
+  delivery: Delivery,
+  { client, clock, random, admitRun }: DeliverDeps,
+): Promise<DeliveryResult> {
   const ref = { namespace: delivery.namespace, name: delivery.workflow };
   const workflow = await client.of(workflows).get(ref).catch(rethrowForSender);
-  const decision = decideDelivery(workflow, delivery, clock.now());
+  const decision = decideDelivery(workflow, delivery, clock.now(), random.uuid());
   if (decision.kind === "skip") return { result: "Skipped", message: decision.message };
 
   const { run } = decision;

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { annotations } from "#api/labels.ts";
@@ -15,6 +16,7 @@ const build = (webhook: unknown, body: string, change: Partial<Delivery> = {}) =
     { metadata: { name: "hook", uid: "1" }, spec: specWith(webhook) },
     { namespace: "n", workflow: "hook", authentication: "signature", headers: {}, body: Buffer.from(body), ...change },
     0,
+    randomUUID(),
   );
   return decision.kind === "start" ? decision.run : undefined;
 };
@@ -40,18 +42,40 @@ test("a condition treats missing fields as null", () => {
   expect(build({ if: "body.a.b == 'c'" }, '{"a":{"b":"c"}}')).toBeDefined();
 });
 
-test("only a sender with a token can choose the key with a header", () => {
-  const headers = { "idempotency-key": "1", "x-github-delivery": "1" };
-  expect(nameOf(null, "{}", { headers })).toBe(nameOf(null, "{}"));
-  expect(nameOf(null, "[]")).not.toBe(nameOf(null, "{}"));
-  expect(nameOf(null, "{}", { headers, authentication: "token" })).not.toBe(nameOf(null, "{}"));
+test.each(["token", "signature"] as const)(
+  "equal bodies without an ID or a key are separate events (%s)",
+  (authentication) => {
+    const [first, second] = [1, 2].map(() => build(null, "{}", { authentication })?.metadata);
+    expect(first?.name).not.toBe(second?.name);
+    expect(first?.annotations).not.toHaveProperty([annotations.keepUntil]);
+  },
+);
+
+test.each(["idempotency-key", "x-github-delivery"])(
+  "an unsigned %s identifies an event together with its body",
+  (header) => {
+    const named = (id: string, body: string) => nameOf(null, body, { headers: { [header]: id } });
+    expect(named("1", "{}")).toBe(named("1", "{}"));
+    expect(new Set([named("1", "{}"), named("2", "{}"), named("1", "[]")]).size).toBe(3);
+  },
+);
+
+test("an ID that a token covers identifies an event, whatever its body", () => {
+  const change = { headers: { "idempotency-key": "1" }, authentication: "token" } as const;
+  expect(nameOf(null, "{}", change)).toBe(nameOf(null, "[]", change));
 });
 
-test("a CloudEvent is identified by its source and ID, if a token covers them", () => {
+test("a key from the body prevents a replay with another ID", () => {
+  const replayed = (id: string) =>
+    nameOf({ key: "${{ toJSON(body) }}" }, "{}", { headers: { "x-github-delivery": id } });
+  expect(replayed("1")).toBe(replayed("2"));
+});
+
+test("a CloudEvent is identified by its source and ID", () => {
   const event = (source: string, id: string, authentication: Delivery["authentication"] = "token") =>
     nameOf(null, "{}", { authentication, headers: { "ce-source": source, "ce-id": id } });
   expect(new Set([event("/a", "1"), event("/a", "2"), event("/b", "1"), event("/a", "1")]).size).toBe(3);
-  expect(event("/a", "1", "signature")).toBe(event("/a", "2", "signature"));
+  expect(event("/a", "1", "signature")).not.toBe(event("/a", "2", "signature"));
 });
 
 test("a key can use the headers that a token or the signature covers", () => {
@@ -132,7 +156,10 @@ test.each([
   [{}, 24],
   [{ duplicateWindow: "72h" }, 72],
 ])("the run of %j is kept for %i hours", (trigger, hours) => {
-  expect(Date.parse(build(trigger, "{}")?.metadata.annotations?.[annotations.keepUntil] ?? "")).toBe(hours * 3_600_000);
+  const headers = { "idempotency-key": "1" };
+  expect(Date.parse(build(trigger, "{}", { headers })?.metadata.annotations?.[annotations.keepUntil] ?? "")).toBe(
+    hours * 3_600_000,
+  );
 });
 
 test.each([

@@ -42,22 +42,30 @@ export type DeliveryDecision =
   | { readonly kind: "skip"; readonly message: string }
   | { readonly kind: "start"; readonly run: New<WorkflowRun> };
 
-/** @throws StatusError 4xx with the reason why the delivery is rejected */
-export function decideDelivery(workflow: Workflow, delivery: Delivery, now: number): DeliveryDecision {
+/**
+ * @param uniqueKey names the run if the delivery has neither a key nor an ID
+ * @throws StatusError 4xx with the reason why the delivery is rejected
+ */
+export function decideDelivery(
+  workflow: Workflow,
+  delivery: Delivery,
+  now: number,
+  uniqueKey: string,
+): DeliveryDecision {
   const { namespace, workflow: name, authentication, signedHeaders = [] } = delivery;
   const plan = planOf(workflow);
   const headers = visibleHeaders(delivery);
   const request = { body: parseBody(delivery.body), headers };
   if (isGithubPing(request)) return { kind: "skip", message: "the webhook works; a ping starts no run" };
 
-  // If other headers could change the key, one captured delivery could start any number of runs.
+  // If other headers could change a Workflow's key, one captured delivery could start any number of runs.
   const isAuthenticated = (header: string) => authentication === "token" || signedHeaders.includes(header);
   const decision = evaluateWebhook(plan, request, isAuthenticated);
   if (decision.kind === "skip") return { kind: "skip", message: "the condition in on.webhook.if is false" };
   if (decision.kind === "reject") throw new StatusError(failure(422, "Invalid", clip(decision.message, 2048)));
 
   const eventId = eventIdOf((header) => (isAuthenticated(header) ? headers[header] : undefined));
-  const key = decision.key.length > 0 ? decision.key : (eventId ?? hash("sha256", delivery.body));
+  const key = decision.key.length > 0 ? decision.key : (eventId ?? unverifiedKey(headers, delivery.body));
   const sent = senderParts(plan, request);
   const untrusted = untrustedInputs(plan, decision.inputs, sent);
   const ranges = multilineRanges(sent, decision.inputs);
@@ -69,14 +77,14 @@ export function decideDelivery(workflow: Workflow, delivery: Delivery, now: numb
   };
   const run = {
     metadata: {
-      name: deliveredRunName(name, key),
+      name: deliveredRunName(name, key ?? uniqueKey),
       namespace,
       labels: { [labels.workflow]: labelValue(name), [labels.trigger]: "webhook" },
       annotations: {
         [annotations.delivery]: JSON.stringify(record),
         ...(untrusted.length > 0 && { [annotations.untrustedInputs]: untrusted.join(",") }),
         ...(ranges.length > 0 && { [annotations.senderText]: ranges.join(",") }),
-        [annotations.keepUntil]: timestamp(now + plan.duplicateWindowMs),
+        ...(key !== undefined && { [annotations.keepUntil]: timestamp(now + plan.duplicateWindowMs) }),
       },
     },
     spec: { workflowRef: { name }, inputs: decision.inputs },
@@ -104,6 +112,15 @@ function eventIdOf(header: (name: string) => string | undefined): string | strin
   const cloudEventId = header("ce-id");
   const cloudEvent = cloudEventId ? [header("ce-source") ?? "", cloudEventId] : undefined;
   return header("idempotency-key") || cloudEvent || header("webhook-id") || undefined;
+}
+
+/**
+ * An ID that the signature does not cover counts only together with its body. Otherwise, anyone who has captured a
+ * delivery could send it with the ID of a later event, which would then be dropped as a duplicate.
+ */
+function unverifiedKey(headers: WebhookRequest["headers"], body: Buffer): string[] | undefined {
+  const id = eventIdOf((name) => headers[name]) ?? headers["x-github-delivery"];
+  return id ? [id, hash("sha256", body)].flat() : undefined;
 }
 
 function planOf({ metadata: { name }, spec }: Workflow): WebhookPlan {

@@ -56,11 +56,12 @@ export class DeliveryRateLimiter {
     if (signature !== undefined) this.#recentSignatures.set(signature, true);
   }
 
-  /** A run counts only once, so duplicates do not use up the limit for new events. */
-  admitRun(sender: string, run: string): void {
-    if (!this.#recentRuns.has(run)) this.#take(sender, "new runs", "runsPerSecond");
+  /** A run and a signature count only once, so duplicates and replays do not use up the limit for new events. */
+  admitRun(sender: string, run: string, signature?: string): void {
+    const keys = signature === undefined ? [run] : [run, signature];
+    if (!keys.some((key) => this.#recentRuns.has(key))) this.#take(sender, "new runs", "runsPerSecond");
 
-    this.#recentRuns.set(run, true);
+    for (const key of keys) this.#recentRuns.set(key, true);
   }
 
   #take(sender: string, subject: string, limit: keyof DeliveryLimits): void {

@@ -2,6 +2,7 @@ import { EventEmitter, once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "#kube/client.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { begin } from "#test/support/raw-request.ts";
 import { DeliveryMonitor } from "./monitor.ts";
@@ -22,7 +23,7 @@ test("a delivery beyond the limit of connections counts as rejected, so that the
 
   const client = createClient({ request: unused, stream: unused, close: unused });
   const server = await serveReceiver(
-    { client, clock, logger, secretOf, deliveryMonitor },
+    { client, clock, random: seededRandom(1), logger, secretOf, deliveryMonitor },
     { port: 0, host: "127.0.0.1" },
   );
   onTestFinished(async () => {

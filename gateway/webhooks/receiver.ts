@@ -17,7 +17,7 @@ import { addDeliveryRoute } from "./delivery-route.ts";
 import { DeliveryMonitor } from "./monitor.ts";
 import { type DeliveryLimits, DeliveryRateLimiter } from "./rate-limiter.ts";
 
-export interface ReceiverDeps extends Pick<KubeDeps, "client" | "clock" | "logger"> {
+export interface ReceiverDeps extends Pick<KubeDeps, "client" | "clock" | "random" | "logger"> {
   /** Returns the secret of a Workflow, or undefined if the receiver may not start that Workflow. */
   secretOf(namespace: string, workflow: string): Promise<string | undefined>;
   /** Whether a sender can send the secret as a token instead of signing with it. Defaults to false. */
@@ -68,15 +68,15 @@ type Request = Pick<Delivery, "namespace" | "workflow" | "headers" | "body">;
  * request.
  */
 export function createReceiver(deps: ReceiverDeps): (request: Request) => Promise<DeliveryResult> {
-  const { client, clock, acceptToken = false } = deps;
+  const { client, clock, random, acceptToken = false } = deps;
   const limiter = new DeliveryRateLimiter(clock, deps.deliveryLimits);
   return async (request) => {
     const secret = await requireSecret(deps, request);
     const { signature, ...credentials } = authenticate(request, { secret, acceptToken, now: clock.now() });
     const sender = objectKey(request.namespace, request.workflow);
     limiter.admitDelivery(sender, signature);
-    const admitRun = (run: string) => limiter.admitRun(sender, run);
-    return deliver({ ...request, ...credentials }, { client, clock, admitRun });
+    const admitRun = (run: string) => limiter.admitRun(sender, run, signature);
+    return deliver({ ...request, ...credentials }, { client, clock, random, admitRun });
   };
 }
 

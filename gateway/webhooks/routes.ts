@@ -10,7 +10,7 @@ import { addDeliveryRoute } from "./delivery-route.ts";
 import type { DeliveryMonitor } from "./monitor.ts";
 import { type DeliveryLimits, DeliveryRateLimiter } from "./rate-limiter.ts";
 
-interface WebhookRouteDeps extends Pick<TaskRouteDeps, "callers" | "clock"> {
+interface WebhookRouteDeps extends Pick<TaskRouteDeps, "callers" | "clock" | "random"> {
   readonly monitor: DeliveryMonitor;
   readonly limits: DeliveryLimits | undefined;
 }
@@ -18,7 +18,10 @@ interface WebhookRouteDeps extends Pick<TaskRouteDeps, "callers" | "clock"> {
 /**
  * Adds the route for senders that have a Kubernetes token. It reads the Workflow and creates the run with that token.
  */
-export function addWebhookRoute(gateway: FastifyInstance, { callers, clock, monitor, limits }: WebhookRouteDeps): void {
+export function addWebhookRoute(
+  gateway: FastifyInstance,
+  { callers, clock, random, monitor, limits }: WebhookRouteDeps,
+): void {
   const limiter = new DeliveryRateLimiter(clock, limits);
   addDeliveryRoute(gateway, { monitor, headers: IdempotencyHeaders }, (request) => {
     const { params, requester, raw } = request;
@@ -31,6 +34,8 @@ export function addWebhookRoute(gateway: FastifyInstance, { callers, clock, moni
       body: bodyOf(request),
     };
     const admitRun = (run: string) => limiter.admitRun(requester.username, run);
-    return callers.as(tokenOf(authorizationOf(raw)), (client) => deliver(delivery, { client, clock, admitRun }));
+    return callers.as(tokenOf(authorizationOf(raw)), (client) =>
+      deliver(delivery, { client, clock, random, admitRun }),
+    );
   });
 }

@@ -60,8 +60,9 @@ test.each(["url", "receiver.url"])(
   async (server) => {
     const name = `$(exit 1) \${{ run.name }} " é ${server}`;
     const body = JSON.stringify({ name });
-    const headers =
+    const credentials =
       server === "url" ? { authorization: `Bearer ${await cluster.token()}` } : signatureHeader(secret, body);
+    const headers = { ...credentials, "idempotency-key": "1" };
     expect(await post(server, "hook", body, {})).toMatchObject({ code: 401 });
     const results = await Promise.all([1, 2].map(() => post(server, "hook", body, headers)));
     expect(results.map(({ code, result }) => `${code} ${result}`).sort()).toEqual(["200 Duplicate", "201 Started"]);
@@ -122,14 +123,23 @@ test("the receiver's process serves TLS, starts only the listed Workflows, and c
     expect(metrics).toContain(`kruntimes_receiver_deliveries_total{result="${result}"} ${count}\n`);
 });
 
+const withId = (body: string) => ({ ...signatureHeader(secret, body), "x-github-delivery": "1" });
+
 /** Starts a separate receiver, in which no time passes, and returns a function that sends a delivery to it. */
 async function startReceiver(deps: Partial<ReceiverDeps> = {}) {
   const server = await serveReceiver(
-    { client: cluster.client, clock: new VirtualClock(), logger, secretOf: async () => secret, ...deps },
+    {
+      client: cluster.client,
+      clock: new VirtualClock(),
+      random: systemRandom,
+      logger,
+      secretOf: async () => secret,
+      ...deps,
+    },
     { port: 0, host: "127.0.0.1" },
   );
   onTestFinished(() => server.close());
-  return async (body: string, headers: Record<string, string> = signatureHeader(secret, body)) => {
+  return async (body: string, headers: Record<string, string> = withId(body)) => {
     const url = `http://127.0.0.1:${server.port}${pathOf("hook")}`;
     const response = await request(url, { method: "POST", body, headers, dispatcher });
     const retryAfter = response.headers["retry-after"];
@@ -149,7 +159,9 @@ test("skipped, duplicate, unsigned and replayed deliveries do not use up the lim
   expect(await start(0)).toMatchObject({ code: 201 });
   for (let n = 0; n < 10; n++) {
     expect(await send(`{"skipped":${n}}`)).toMatchObject({ result: "Skipped" });
-    expect(await send('{"name":"limited 0"}', { authorization: `Bearer ${secret}` })).toMatchObject({
+    expect(
+      await send('{"name":"limited 0"}', { authorization: `Bearer ${secret}`, "x-github-delivery": "1" }),
+    ).toMatchObject({
       result: "Duplicate",
     });
     expect(await send("{}", {})).toMatchObject({ code: 401 });
@@ -161,6 +173,17 @@ test("skipped, duplicate, unsigned and replayed deliveries do not use up the lim
   expect(await start(10)).toMatchObject(limited("1 new runs"));
   await clock.advance(1000);
   expect(await start(10)).toMatchObject({ code: 201 });
+});
+
+test("equal deliveries without an ID start separate runs, which do not use up the limit for new events", async () => {
+  const send = await startReceiver({ deliveryLimits: { deliveriesPerSecond: 5, runsPerSecond: 1 } });
+  const body = '{"name":"again"}';
+  const names = new Set<string>();
+  for (let n = 0; n < 11; n++) names.add((await send(body, signatureHeader(secret, body))).workflowRun);
+
+  expect([...names]).toEqual(Array(11).fill(expect.stringMatching(/^hook-/)));
+  expect(await send(body, signatureHeader(secret, body))).toMatchObject({ code: 503 });
+  expect(await send('{"name":"another"}')).toMatchObject({ code: 201 });
 });
 
 test("a flood of skipped deliveries is limited too", async () => {

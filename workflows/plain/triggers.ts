@@ -56,7 +56,7 @@ const WebhookTrigger = optional({
   ),
   key: Described(
     text,
-    "Identifies an event, so that a repeated delivery starts no second run. Expressions can read `body`, and the `headers` that a token or the signature covers.",
+    "Identifies an event, so that a repeated delivery starts no second run. Without a key or an ID from the sender, each delivery starts a run. Expressions can read `body`, and the `headers` that a token or the signature covers.",
   ),
   duplicateWindow: Described(
     text,

@@ -236,7 +236,7 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
     async function send(n: number, workflow = "count"): Promise<string> {
       const body = JSON.stringify({ n });
       // Each new connection can reach either replica.
-      const headers = { ...signatureHeader(secret, body), "x-github-delivery": randomUUID(), connection: "close" };
+      const headers = { ...signatureHeader(secret, body), "x-github-delivery": `id-${n}`, connection: "close" };
       const request = { method: "POST", body, headers, signal: AbortSignal.timeout(10_000) };
       return (await fetch(`${url}/v1/namespaces/${namespace}/workflows/${workflow}/webhook`, request)).text();
     }

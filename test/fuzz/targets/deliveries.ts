@@ -7,6 +7,7 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { StatusError } from "#kube/transport.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
+import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { signatureHeader } from "#test/support/signature.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -59,7 +60,7 @@ export function deliveries(create = createReceiver) {
       const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
       const spec: Workflow["spec"] = { inputs: { text: {}, count: { type: "number" } }, on: { webhook }, jobs };
       await client.of(workflows).create({ metadata, spec });
-      const receive = create({ client, clock, logger, secretOf: async () => secret });
+      const receive = create({ client, clock, random: seededRandom(1), logger, secretOf: async () => secret });
       const body = Buffer.from(input);
       const send = (id: string) =>
         receive({
@@ -74,7 +75,8 @@ export function deliveries(create = createReceiver) {
             message: errorMessage(error),
           }),
         );
-      const [first, second] = await Promise.all([send("1"), send("2")]).finally(() =>
+      // Only a key prevents a replay with another ID.
+      const [first, second] = await Promise.all([send("1"), send(webhook.key ? "2" : "1")]).finally(() =>
         client.of(workflows).delete(metadata),
       );
       const { items } = await client.of(workflowRuns).list({});

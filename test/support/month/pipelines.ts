@@ -40,7 +40,7 @@ export async function createPipelines({ client, namespace, ledger }: MonthFixtur
     metadata: { namespace, name: "minutely" },
     spec: { on: { schedule: [{ cron: "* * * * *" }] }, jobs: pipeline(ledger, "schedule/${{ run.name }}") },
   });
-  const webhook = { inputs: { n: "${{ body.n }}" }, duplicateWindow: "3m" };
+  const webhook = { inputs: { n: "${{ body.n }}" }, key: "${{ body.n }}", duplicateWindow: "3m" };
   await client.of(workflows).create({
     metadata: { namespace, name: "hook" },
     spec: { inputs: { n: {} }, on: { webhook }, jobs: pipeline(ledger, "delivery/${{ inputs.n }}") },
