@@ -1,10 +1,12 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { keyOf, objectKey } from "#api/meta.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { by, type Metric } from "#process/metrics.ts";
 import { parseTime } from "#util/time.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { type Entry, firstOpenTime, recordedEntries } from "#workflows/schedules/scheduled-run.ts";
 import { isFailing } from "./workflow-result/results.ts";
 import { expectedSuccessTime } from "./workflow-schedule/results.ts";
@@ -29,6 +31,14 @@ function activeScheduleOf(workflow: Workflow): ActiveSchedule {
 }
 
 const secondsSinceFirst = (times: readonly number[], now: number): number => (now - Math.min(now, ...times)) / 1000;
+
+/** A Workflow can stop compiling without an edit, for example in an upgrade. Its triggers then start no runs. */
+function hasBlockedTrigger({ spec, status }: Workflow): boolean {
+  if (findCondition(status?.conditions, "Valid")?.status !== "False") return false;
+
+  const { schedule, webhook } = plainTriggers(spec);
+  return webhook !== undefined || schedule.some(({ suspend }) => !suspend);
+}
 
 /** Only an entry's own runs end its failure, so that other runs of the Workflow cannot hide it. */
 const hasFailure = (workflow: Workflow): boolean =>
@@ -75,8 +85,8 @@ export function workflowMetrics({ workflows, runs, workflowRuns, batches }: Metr
   return [
     perWorkflow(
       "failing",
-      "1 if the Workflow or one of its schedule entries has not succeeded since its last failure, and 0 otherwise.",
-      (workflow) => Number(hasFailure(workflow)),
+      "1 if the Workflow or one of its schedule entries has not succeeded since its last failure, or if the Workflow has an active trigger and is invalid. Otherwise 0.",
+      (workflow) => Number(hasFailure(workflow) || hasBlockedTrigger(workflow)),
     ),
     perWorkflow(
       "last_success_timestamp_seconds",

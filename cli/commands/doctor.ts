@@ -10,7 +10,7 @@ export const addDoctor: AddCommand = (parent, env, end) => {
     .command("doctor")
     .summary("check an installation")
     .description(
-      "Checks the kruntimes installation and its Runtimes, and suggests a fix for each problem. Checks the Runtimes in all namespaces unless you specify one with -n. This command changes nothing.",
+      "Checks the kruntimes installation and its Runtimes, and suggests a fix for each problem. Also lists the stored Workflows and Actions that the release of this krt rejects. Checks all namespaces unless you specify one with -n. This command changes nothing.",
     )
     .action(async (flags: ClusterFlags) => {
       const { runChecks } = await import("../doctor/run-checks.ts");
@@ -31,5 +31,6 @@ export const addDoctor: AddCommand = (parent, env, end) => {
     });
   withExamples(withClusterOptions(command), env, "doctor", [
     ["Check the cluster after an installation or upgrade", "doctor"],
+    ["Check the Runtimes and the Workflows of one namespace", "doctor -n my-team"],
   ]);
 };

@@ -18,7 +18,7 @@ export const orOk = (findings: readonly Finding[], text: string) => (findings.le
 export interface CheckContext extends ClientContext {
   /** The version of krt. */
   readonly version: string;
-  /** The namespace whose Runtimes are checked, or undefined for all namespaces. */
+  /** The namespace whose Runtimes and Workflows are checked, or undefined for all namespaces. */
   readonly only: string | undefined;
 }
 

@@ -11,6 +11,7 @@ import { apiServices, certificates, clocks, components, versions } from "./platf
 import { saves } from "./saves.ts";
 import { spread } from "./spread.ts";
 import { kinds, pools, runtimeClasses, storage, webhook } from "./work.ts";
+import { storedWorkflows } from "./workflows.ts";
 
 /**
  * Yields all findings, with causes before their effects. If the cluster rejects one check, the other checks still run.
@@ -48,6 +49,7 @@ export async function* runChecks(context: CheckContext): AsyncGenerator<Finding 
     archive,
     Runtimes: pools,
     confinement,
+    Workflows: storedWorkflows,
   };
   for (const [check, runCheck] of Object.entries(checks)) {
     try {

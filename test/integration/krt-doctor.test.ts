@@ -36,7 +36,7 @@ test("a stuck object is traced to its cause, and is healthy once the cause is fi
   await cluster.create(persistentVolumeClaims, claim);
   await Promise.all([cluster.finished("stuck"), cluster.ready("bash", 1)]);
   expect((await krt("explain", "rn", "stuck")).out).toContain("Pending -> Scheduled -> Running -> [Succeeded]");
-  expect(await krt("doctor")).toMatchObject({ code: 0, out: expect.stringMatching(/^(ok .*\n){5}$/) });
+  expect(await krt("doctor")).toMatchObject({ code: 0, out: expect.stringMatching(/^(ok .*\n){6}$/) });
 });
 
 test("a kind without a lifecycle and a missing object are rejected", async () => {
