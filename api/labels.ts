@@ -85,10 +85,6 @@ export const annotations = {
   execs: "workflows.kruntimes.io/execs",
   /** On a Run that `krt workflow exec` created, the job or matrix instance whose workspace it uses. */
   execJob: "workflows.kruntimes.io/exec-job",
-  /**
-   * Set to `true` on an object that was deployed with krt or an SDK. Running a file does not replace such an object.
-   */
-  deployed: "kruntimes.io/deployed",
   /** In a Function's template, when krt or an SDK deployed its Git branch again. The change creates a revision. */
   deployedAt: "kruntimes.io/deployed-at",
   /** The manifest that `kubectl apply` last applied, as JSON. */

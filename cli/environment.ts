@@ -19,8 +19,6 @@ export interface Output {
   onResize(listener: () => void): Cancel;
 }
 
-export type CommitStatus = "committed" | "uncommitted" | { readonly gitError: string };
-
 /** Read access to the file system. Methods throw Node errors with a `code`, or InputTooLargeError. */
 export interface InputFiles {
   /** Returns the names in a directory, or undefined if the path is not a directory. */
@@ -34,8 +32,6 @@ export interface InputFiles {
   hasInput(): boolean;
   /** Returns information about the Git repository that contains a file. */
   repositoryOf(path: string): Promise<Repository>;
-  /** Returns whether the current commit of the file's repository has the file with this text. */
-  commitStatus(path: string, text: string): Promise<CommitStatus>;
   /** Returns the paths in which a working tree differs from a remote branch, or no paths if there is no such branch. */
   changedFiles(directory: string, since: "upstream" | "default-branch"): Promise<readonly string[]>;
   /** Downloads a branch, tag or commit of the repository `OWNER/NAME`, unless a recent copy exists. */

@@ -2,6 +2,7 @@ import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { carriesDefinitions, submittedFilesAnnotation } from "#api/workflows/reuse-command.ts";
+import { isNotFound } from "#kube/transport.ts";
 import { shellArgument } from "#util/shell-quote.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { followWorkflowRun } from "../cluster/follow-on-demand.ts";
@@ -41,11 +42,11 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .command("run")
     .summary("run a Workflow")
     .description(
-      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files. It also stores the Workflows, unless the run is a trial. Files run as a trial if they have a source, are GitHub workflows with uncommitted changes, or differ from a Workflow that was deployed or applied. A run with --job is also a trial. With --reuse, the new run uses the current code, takes over the inputs and the scheduled time of an earlier run, and keeps the results that are still valid.",
+      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files. A run that uses a Workflow or an Action from the files is a trial. It stores neither, so schedules and webhooks keep using the deployed version. To store them, use the deploy command. A run with --job is also a trial. With --reuse, the new run uses the current code, takes over the inputs and the scheduled time of an earlier run, and keeps the results that are still valid.",
     )
     .argument("[NAME]", "name of a Workflow (default with --reuse: the Workflow of the earlier run)")
     .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collectValues)
-    .option("--trial", "run without storing any Workflow, and without affecting its last result")
+    .option("--trial", "run a stored Workflow without affecting its last result")
     .option("--set <name=value>", "set an input of the Workflow (repeatable)", pairs)
     .option("--upload <name=path>", "pass a local file or folder as an artifact input (repeatable)", pairs)
     .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collectValues)
@@ -66,8 +67,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
       "workflow run release --set version=1.2 --follow",
     ],
     ["Pass a local folder as an artifact input", "workflow run report --upload data=./data"],
-    ["Run the workflow in a file", "workflow run -f ci.yaml --follow"],
-    ["Try a file without storing its Workflow", "workflow run -f draft.yaml --trial --follow"],
+    ["Try the workflow in a file, without storing it", "workflow run -f ci.yaml --follow"],
     ["Run one job and the jobs that it needs", "workflow run -f draft.yaml --job test --follow"],
     ["Continue a draft after you have fixed it", "workflow run -f draft.yaml --reuse sales@latest --follow"],
     ["Continue a failed run after you have deployed a fix", "workflow run --reuse sales-x7k2p"],
@@ -113,7 +113,10 @@ async function start(given: string | undefined, flags: Flags, cluster: ClusterCo
   const workflow = given ?? storedWorkflowOf(earlier, isTrial);
 
   // Check first, because a WorkflowRun for a missing Workflow would only fail.
-  const found = await client.of(workflows).get({ name: workflow, namespace });
+  const found = await client
+    .of(workflows)
+    .get({ name: workflow, namespace })
+    .catch((error: unknown) => rethrowIfOnlyTried(error, workflow, cluster));
   requireJobsOf(flags, found.spec);
 
   const requested: WorkflowRunSpec = {
@@ -140,6 +143,21 @@ async function start(given: string | undefined, flags: Flags, cluster: ClusterCo
   const run = { metadata, spec: { ...spec, ...((set ?? upload) && { inputs }) } };
   if (earlier && flags.dryRun) return dryRun([run], earlier, cluster);
   return [await client.of(workflowRuns).create(run, { fieldValidation: "Strict" })];
+}
+
+/** A user who has run a file can expect its Workflow to exist. */
+async function rethrowIfOnlyTried(cause: unknown, workflow: string, cluster: ClusterContext): Promise<never> {
+  if (!isNotFound(cause)) throw cause;
+
+  const { listRecentRuns } = await import("../cluster/latest-run.ts");
+  const latest = (await listRecentRuns(workflow, cluster).catch(() => [])).at(-1);
+  if (latest?.run.spec.trial === undefined) throw cause;
+
+  throw new CliError(`Workflow "${workflow}" not found in namespace ${cluster.namespace}`, {
+    advice: `Running a file does not store its Workflow. To store it, run \`${cluster.env.invokedAs} workflow deploy -f FILE\`.`,
+    exitCode: exitCodes.rejected,
+    cause,
+  });
 }
 
 /** Returns the Workflow that `--reuse` starts if the command names neither a Workflow nor files. */
@@ -185,7 +203,7 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
     { withInputs },
     { orderedPlan, withParallelism },
     { readManifests },
-    { previewRuns, runsAsTrial, submit },
+    { previewRuns, submit, withTrials },
     { readGithubOptions },
   ] = await Promise.all([
     import("../inputs/set-inputs.ts"),
@@ -201,21 +219,15 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
   });
   const uploads = flags.upload && (await (await import("../inputs/uploads.ts")).readUploads(flags.upload, env));
   const { withOnlyJobs } = await import("../manifests/only-jobs.ts");
-  const selected = withOnlyJobs(orderedPlan(manifests, flags.workflow), flags.job);
-  rejectRuns(selected, env.invokedAs);
+  const requested = withOnlyJobs(orderedPlan(manifests, flags.workflow), flags.job);
+  rejectRuns(requested, env.invokedAs);
+  const selected = await withTrials(requested, flags.trial === true, client);
 
-  const krt = env.invokedAs;
-  const importCommand = `${krt} workflow import ${paths.map(shellArgument).join(" ")} | ${deployCommand(["-"], flags, krt)}`;
-  const target = { client, trial: flags.trial, deployCommand: deployCommand(paths, flags, krt), importCommand };
   const { reuse } = flags;
   const reusing =
     reuse === undefined
       ? undefined
-      : await (await import("../reuse/from-files.ts")).reusingPlan(
-          selected,
-          { ...flags, reuse, isTrial: await runsAsTrial(selected, target) },
-          cluster,
-        );
+      : await (await import("../reuse/from-files.ts")).reusingPlan(selected, { ...flags, reuse }, cluster);
   const plan = withParallelism(withInputs(reusing?.plan ?? selected, flags.set ?? {}, uploads), flags.parallelism);
   if (flags.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, flags.matrix);
 
@@ -225,10 +237,10 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
 
   const { rethrowWithInputAdvice } = await import("../inputs/set-inputs.ts");
   const hasGithub = manifests.some(({ defaultContext }) => defaultContext !== undefined);
-  const send = hasGithub ? (await import("../github/submit.ts")).submitGithub : submit;
   const { readSources } = await import("../manifests/sources.ts");
   const options = {
-    ...target,
+    client,
+    deployCommand: flags.trial || flags.job ? undefined : deployCommand(paths, hasGithub, flags, env.invokedAs),
     sources: await readSources(plan.definitions, env),
     note: (text: string) => env.err.write(`${text}\n`),
     checkRun: (run: WorkflowRun) => checkRun(run, cluster),
@@ -237,7 +249,9 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
   const named = withName(withMetadata(plan, flags, hasGithub ? {} : submittedFilesAnnotation(paths)), flags);
   if (reusing && flags.dryRun)
     return dryRun(await previewRuns(named, options).catch(rethrowWithInputAdvice), reusing.earlier, cluster);
-  return send(named, options).catch(rethrowWithInputAdvice);
+
+  const submitted = hasGithub ? (await import("../github/submission.ts")).withEventsInRuns(named) : named;
+  return submit(submitted, options).catch(rethrowWithInputAdvice);
 }
 
 function rejectRuns({ executions }: Plan, krt: string): void {
@@ -254,12 +268,17 @@ function rejectRuns({ executions }: Plan, krt: string): void {
 }
 
 /** Returns the command that deploys the same files to the same cluster and namespace. */
-function deployCommand(paths: readonly string[], { kubeconfig, context, namespace }: Flags, krt: string): string {
-  const files = paths.flatMap((path) => ["-f", path]);
+function deployCommand(paths: readonly string[], hasGithub: boolean, flags: Flags, krt: string): string {
+  const { kubeconfig, context, namespace } = flags;
   const target = Object.entries({ kubeconfig, context, namespace }).flatMap(([flag, value]) =>
     value === undefined ? [] : [`--${flag}`, value],
   );
-  return `${krt} workflow deploy ${[...files, ...target].map(shellArgument).join(" ")}`;
+  const command = (...words: string[]) => `${krt} workflow ${words.map(shellArgument).join(" ")}`;
+  if (!hasGithub) return command("deploy", ...paths.flatMap((path) => ["-f", path]), ...target);
+
+  // Without flags such as --platform, the stored Workflow would differ from the trial. Their values can be long.
+  const flag = firstGithubFlag(flags, ["job", "matrix", "event", "eventFile"]);
+  return `${command("import", ...paths)}${flag ? ` ${flag} ...` : ""} | ${command("deploy", "-f", "-", ...target)}`;
 }
 
 function withName(plan: Plan, { name }: Flags): Plan {

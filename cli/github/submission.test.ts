@@ -32,7 +32,7 @@ async function submit(sha: string, branch: string, options: GithubOptions = {}, 
   };
 }
 
-test("submissions of different commits and events store the same Workflows, for the default branch", async () => {
+test("submissions of different commits and events carry the same Workflows, for the default branch", async () => {
   const first = await submit("c0ffee", "trunk");
   const second = await submit("decade", "topic", { event: "pull_request" });
   expect(second.stored).toEqual(first.stored);

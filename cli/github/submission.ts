@@ -1,12 +1,8 @@
-/**
- * Moves the event and the commit from the Workflows to their runs, because a cluster keeps a Workflow for later runs.
- */
+/** Moves the event and the commit from the Workflows to their runs, where searches find them and all calls share them. */
 
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
-import { maxSpecBytes } from "#api/validation/size.ts";
-import { jsonBytes } from "#util/json.ts";
 import { overrideValue } from "#workflows/github/plan/run-values.ts";
 import { importedFrom } from "#workflows/github/repository.ts";
 import type { Manifest } from "../manifests/manifest.ts";
@@ -27,43 +23,20 @@ export function withEventsInRuns({ definitions, executions }: Plan): Plan {
       return { ...execution, object: { ...execution.object, spec: runSpec(spec, first) } };
 
     const { workflow: _, workflow_ref: __, ...context } = contextOf(first);
-    // A run has only one commit, so the workflows of other repositories must store theirs.
+    // A run has only one commit, so the workflows of other repositories must keep theirs.
     for (const other of others) if (repositoryOf(other) !== repositoryOf(first)) kept.add(other);
     return { ...execution, object: { ...execution.object, spec: { ...spec, github: { context } } } };
   });
   const isMoved = (manifest: Manifest) => manifest.defaultContext !== undefined && !kept.has(manifest);
   return {
     definitions: definitions.map((manifest) =>
-      isMoved(manifest) ? { ...manifest, object: { ...manifest.object, spec: storedSpec(manifest) } } : manifest,
+      isMoved(manifest) ? { ...manifest, object: { ...manifest.object, spec: withoutEvent(manifest) } } : manifest,
     ),
     executions: runs,
   };
 }
 
-/** Copies the GitHub workflows into the runs that execute them. */
-export function withWorkflowsInRuns(
-  { definitions, executions }: Plan,
-  replacesStored: (manifest: Manifest) => boolean,
-): Plan {
-  const runs = executions.map((execution): Execution => {
-    if (execution.kind === "Run") return execution;
-
-    const { metadata, spec } = execution.object;
-    const inNamespace = definitions.filter(({ object }) => object.metadata.namespace === metadata.namespace);
-    const used = githubWorkflowsOf(spec, inNamespace);
-    if (spec.github === undefined || used.length === 0) return execution;
-
-    const specs = Object.fromEntries(used.map(({ object }) => [object.metadata.name, object.spec]));
-    const mergedSpec = { ...spec, github: { ...spec.github, workflows: { ...spec.github.workflows, ...specs } } };
-    // Workflows can be larger than a run. The run can then only use the stored Workflows, if this submission updates
-    // them.
-    if (jsonBytes(mergedSpec) > maxSpecBytes && used.every(replacesStored)) return execution;
-    return { ...execution, object: { ...execution.object, spec: mergedSpec } };
-  });
-  return { definitions, executions: runs };
-}
-
-export const repositoryOf = ({ object }: Manifest): string | undefined => importedFrom(object.spec as WorkflowSpec);
+const repositoryOf = ({ object }: Manifest): string | undefined => importedFrom(object.spec as WorkflowSpec);
 
 const contextOf = ({ object }: Manifest) => (object.spec as WorkflowSpec).github?.settings?.context ?? {};
 
@@ -84,7 +57,7 @@ function githubWorkflowsOf(spec: WorkflowRunSpec, definitions: readonly Manifest
   return found;
 }
 
-function storedSpec({ object, defaultContext }: Manifest): WorkflowSpec {
+function withoutEvent({ object, defaultContext }: Manifest): WorkflowSpec {
   const { github = {}, inputs = {}, ...rest } = object.spec as WorkflowSpec;
   const { settings = {}, overrides = {} } = github;
   const context = { workflow: settings.context?.workflow, ...defaultContext };
@@ -99,13 +72,13 @@ function storedSpec({ object, defaultContext }: Manifest): WorkflowSpec {
 }
 
 /**
- * The run also gets the inputs that differ from the stored defaults, so that searches and a Retry see its real values.
+ * The run also gets the inputs that differ from the carried defaults, so that searches and a Retry see its real values.
  */
 function runSpec(spec: WorkflowRunSpec, workflow: Manifest): WorkflowRunSpec {
   const { inputs = {} } = workflow.object.spec as WorkflowSpec;
-  const stored = storedSpec(workflow).inputs;
+  const carried = withoutEvent(workflow).inputs;
   const defaults = Object.entries(inputs).flatMap(([name, { default: value }]) =>
-    value === stored?.[name]?.default ? [] : [[name, value]],
+    value === carried?.[name]?.default ? [] : [[name, value]],
   );
   return {
     ...spec,

@@ -2,10 +2,7 @@
 
 import { runtimes } from "#api/resources.ts";
 import { listedIn } from "#api/runs/references.ts";
-import type { Client } from "#kube/resource.ts";
 import type { StatusError } from "#kube/transport.ts";
-import { managerOf } from "#sdk/definitions/ownership.ts";
-import { readStored } from "#sdk/definitions/store.ts";
 import { CliError } from "../errors.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
 import { member } from "./members.ts";
@@ -14,7 +11,7 @@ import { member } from "./members.ts";
 const unlisted = /Runtime (\S+) does not list (Secret|ConfigMap) ([\w.-]*\w)/;
 
 /** Returns the Runtimes of the files that list the missing names, or nothing if the error also has another cause. */
-export function runtimesThatResolve(
+function runtimesThatResolve(
   error: StatusError,
   definitions: readonly Manifest[],
   namespace: string | undefined,
@@ -37,14 +34,17 @@ export function runtimesThatResolve(
   return [...found];
 }
 
-/** @throws CliError if running the files will not update the Runtime */
-export async function requireUpdatable(runtime: Manifest, isTrial: boolean, client: Client): Promise<void> {
-  const stored = await readStored(runtime, client);
-  const manager = stored && managerOf(stored);
-  if (!isTrial && manager === undefined) return;
+/** @throws CliError if the cluster has rejected a run only because its Runtime differs from the files */
+export function rejectEditedRuntime(
+  error: StatusError,
+  definitions: readonly Manifest[],
+  namespace: string | undefined,
+): void {
+  const [runtime] = runtimesThatResolve(error, definitions, namespace);
+  if (runtime === undefined) return;
 
-  const reason = isTrial ? "a trial does not update Runtimes" : `the Runtime is managed by ${manager}`;
-  throw new CliError(`the run needs a Secret or ConfigMap that your files add to ${nameOf(runtime)}, but ${reason}`, {
-    advice: "Update the Runtime first, for example with `kubectl apply`.",
-  });
+  throw new CliError(
+    `the run needs a Secret or ConfigMap that your files add to ${nameOf(runtime)}, but a run does not update Runtimes`,
+    { advice: "Update the Runtime first, for example with `kubectl apply`." },
+  );
 }

@@ -18,7 +18,6 @@ import { defaultBranchContext, githubContext } from "../github/context.ts";
 import type { GithubOptions } from "../github/options.ts";
 import { hostingOf } from "../github/payload.ts";
 import { Sources } from "../github/sources.ts";
-import { whyTrial } from "../github/trial.ts";
 import type { Manifest } from "./manifest.ts";
 import { pastedProblem } from "./pasted.ts";
 import type { DialectFiles } from "./read.ts";
@@ -51,7 +50,7 @@ interface WorkflowFile extends Required<Pick<ParsedWorkflow, "workflow" | "locat
 /** What a workflow shares with all workflows that it calls. */
 interface CallTree {
   readonly settings: GithubSettings;
-  readonly submission: Required<Pick<Manifest, "defaultContext" | "whyTrial">> | undefined;
+  readonly submission: Required<Pick<Manifest, "defaultContext">> | undefined;
   readonly sources: Sources;
   /** Returns the name for messages of a file in the top-level workflow's repository. */
   fileName(path: string): string;
@@ -156,10 +155,7 @@ class Reader {
     const settings = this.#settings(workflow, path, repository);
     const isSubmitted = this.#readContext.target.kind === "cluster";
     const submission = isSubmitted
-      ? {
-          defaultContext: defaultBranchContext(workflow.on, path, repository),
-          whyTrial: (storedRef?: unknown) => whyTrial(repository, this.#readContext.options, storedRef),
-        }
+      ? { defaultContext: defaultBranchContext(workflow.on, path, repository) }
       : undefined;
     const tree = { settings, submission, sources, fileName, called: new Map() };
     tree.called.set(`./${path}`, circular);
@@ -224,14 +220,11 @@ class Reader {
     if (this.#found.problems.length === errorsBefore && !(isCalled && this.#workflows.has(key))) {
       const object = { metadata: { name: converted.name, namespace }, spec: converted.spec };
       const text = this.#found.texts.get(file) ?? "";
-      const needsCommit = target.kind === "cluster" && origin === undefined;
-      const commitStatus = needsCommit ? await files.commitStatus(file, text) : undefined;
       this.#workflows.set(key, {
         file,
         resource: workflows as ResourceType<KubeObject>,
         object,
         ...tree.submission,
-        ...(commitStatus && { commitStatus }),
         at: converted.locate,
         scalar: () => undefined,
         line: (number) => text.split(/\r?\n/, number)[number - 1] ?? "",

@@ -1,7 +1,6 @@
 import type { KubeObject, New } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { asNew, type Definition } from "#sdk/definitions/definition.ts";
-import type { CommitStatus } from "../environment.ts";
 import { findKind } from "./kinds.ts";
 import { member } from "./members.ts";
 import { isNonEmptyString, isUnset, metadataProblem, missing } from "./metadata.ts";
@@ -17,13 +16,6 @@ export interface Manifest extends Pick<Definition, "neededJobs"> {
   readonly object: New<KubeObject> & { readonly [field: string]: unknown };
   /** For a GitHub workflow that is submitted to a cluster, the `github` context of runs that bring no event. */
   readonly defaultContext?: Readonly<Record<string, unknown>>;
-  /**
-   * For such a workflow, why it must not replace the stored Workflow. `storedRef` is the ref that the stored Workflow
-   * runs.
-   */
-  whyTrial?(storedRef?: unknown): string | undefined;
-  /** For such a workflow, whether the current commit has its file. */
-  readonly commitStatus?: CommitStatus;
   /** Returns the object as kubectl reads it from the file. Absent if krt has converted the file. */
   kubectlValue?(): unknown;
   at(path: string, inText?: Position): Position;

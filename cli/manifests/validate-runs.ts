@@ -1,15 +1,13 @@
-/** Validates the runs of a plan before their definitions are stored, with a dry run of each run as a trial. */
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+/** Validates the runs of a plan with a dry run, before anything is uploaded or created. */
+import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { maxSpecBytes } from "#api/validation/size.ts";
 import { type TrialDefinition, trialDefinitions } from "#api/workflows/trials.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { beforeUpload, dryRunClient } from "#sdk/definitions/store.ts";
 import { asTrial, usedTemplates } from "#sdk/definitions/trial.ts";
-import { jsonBytes } from "#util/json.ts";
 import type { SubmitDeps } from "./definitions.ts";
-import { requireUpdatable, runtimesThatResolve } from "./edited-runtimes.ts";
+import { rejectEditedRuntime } from "./edited-runtimes.ts";
 import type { Manifest } from "./manifest.ts";
 import { member } from "./members.ts";
 import type { Execution, Plan } from "./plan.ts";
@@ -22,40 +20,38 @@ export type ValidatedRun = Execution & {
   readonly templates: readonly Manifest[];
 };
 
+/** Adds the definitions that a trial uses to its spec. Any other run uses none, and stays as it was written. */
+export const carrying = (spec: WorkflowRunSpec, templates: readonly Manifest[]): WorkflowRunSpec =>
+  spec?.trial === undefined ? spec : asTrial(spec, templates);
+
 /** @throws ManifestError */
-export async function validateRuns(plan: Plan, isTrial: boolean, deps: SubmitDeps): Promise<ValidatedRun[]> {
+export async function validateRuns(plan: Plan, deps: SubmitDeps): Promise<ValidatedRun[]> {
   const runs: ValidatedRun[] = [];
   for (const execution of plan.executions.filter((execution) => execution.kind === "WorkflowRun")) {
     const { metadata, spec } = execution.object;
     const scope = { client: deps.client, namespace: metadata.namespace ?? "default" };
     const run = { ...execution, templates: await usedTemplates(spec, plan.definitions, scope) };
-    await validate(run, plan, isTrial, deps);
+    await validate(run, plan, deps);
     runs.push(run);
   }
 
   return runs;
 }
 
-async function validate(run: ValidatedRun, plan: Plan, isTrial: boolean, deps: SubmitDeps): Promise<void> {
+async function validate(run: ValidatedRun, plan: Plan, deps: SubmitDeps): Promise<void> {
   const { client } = deps;
   const { object, uploads, templates } = run;
-  const regular = { ...object.spec, ...(uploads && { inputs: { ...object.spec?.inputs, ...uploads.preview() } }) };
-  const spec = isTrial || templates.length > 0 ? asTrial(regular, templates.map(beforeUpload)) : regular;
-  // Stored definitions can be larger than a run.
-  if (!isTrial && jsonBytes(spec) > maxSpecBytes) return;
+  const inputs = uploads && { inputs: { ...object.spec?.inputs, ...uploads.preview() } };
+  const spec = carrying({ ...object.spec, ...inputs }, templates.map(beforeUpload));
 
   const error = await dryRun({ ...object, spec }, client);
   if (error === undefined) return deps.checkRun?.({ ...object, spec });
-  // A policy can forbid trials and allow the regular run. Policies are checked before the Workflow is looked up.
-  if (!isTrial && isPolicyDenial(error) && !isPolicyDenial(await dryRun({ ...object, spec: regular }, client))) return;
   if (!isRejection(error)) throw error;
 
   if (isAboutJobFlags(error, run.manifest)) await deps.checkRun?.({ ...object, spec });
 
-  const edited = runtimesThatResolve(error, plan.definitions, object.metadata.namespace);
-  if (edited.length === 0) throw new ManifestError(problemsOf(run, trialDefinitions(spec), error));
-
-  for (const runtime of edited) await requireUpdatable(runtime, isTrial, client);
+  rejectEditedRuntime(error, plan.definitions, object.metadata.namespace);
+  throw new ManifestError(problemsOf(run, trialDefinitions(spec), error));
 }
 
 /** Returns the error with which the cluster would reject a run. */
@@ -78,9 +74,6 @@ function isAboutJobFlags({ status }: StatusError, { object }: Manifest): boolean
     jobListFields.includes(field) && member(object, ...field.split(".")) === undefined;
   return fields.length > 0 && fields.every(isFromFlag);
 }
-
-const isPolicyDenial = (error: StatusError | undefined): boolean =>
-  /ValidatingAdmissionPolicy '.*' denied request/.test(error?.message ?? "");
 
 /** Reports the errors in a carried definition at their positions in its file. */
 function problemsOf(run: ValidatedRun, trialDefinitions: readonly TrialDefinition[], error: StatusError): Problem[] {

@@ -13,8 +13,6 @@ import { requireJobsOf } from "./job-flags.ts";
 interface Request extends ReuseFlags {
   readonly reuse: string;
   readonly workflow?: readonly string[];
-  /** Whether the files run as a trial even if the earlier run is not one. */
-  readonly isTrial: boolean;
 }
 
 /** Returns a plan with one run, and the run that it reuses. @throws CliError */
@@ -30,7 +28,8 @@ export async function reusingPlan(
   const { namespace = commandCluster.namespace } = first.object.metadata;
   const cluster = { ...commandCluster, namespace };
   const known = candidates.length === 1 ? workflowOf(first) : workflowOfAlias(request.reuse);
-  const earlier = await findEarlierRun(request.reuse, { workflow: known, isTrial: request.isTrial }, cluster);
+  const hasTrial = candidates.some(({ object }) => object.spec?.trial !== undefined);
+  const earlier = await findEarlierRun(request.reuse, { workflow: known, isTrial: hasTrial }, cluster);
 
   const matching = candidates.filter((each) => workflowOf(each) === earlier.spec.workflowRef?.name);
   const [execution, ...others] = candidates.length === 1 ? candidates : matching;
@@ -44,12 +43,8 @@ export async function reusingPlan(
       (await cluster.client.of(workflows).get({ name, namespace })).spec);
   requireJobsOf(request, workflow ?? object.spec);
 
-  // Files that would be a trial anyway get their mark later, together with the advice on how to deploy them.
-  const trial = request.isTrial || isTrial(earlier) ? { trial: {} } : {};
-  const { trial: mark, ...spec } = withReuse({ ...trial, ...object.spec }, earlier, workflow, request);
-  const needsMark = object.spec?.trial !== undefined || !request.isTrial;
-
-  const reusing = { ...object, spec: { ...spec, ...(needsMark && mark && { trial: mark }) } };
+  const spec = { ...(isTrial(earlier) && { trial: {} }), ...object.spec };
+  const reusing = { ...object, spec: withReuse(spec, earlier, workflow, request) };
   return { plan: { ...plan, executions: [{ ...execution, object: reusing }] }, earlier };
 }
 

@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { readFileLimited, readStreamLimited } from "#system/read-limited.ts";
 import type { InputFiles } from "../environment.ts";
 import { download, downloadDirectory } from "./download-repository.ts";
-import { changedFiles, commitStatus, inspectRepository } from "./repository.ts";
+import { changedFiles, inspectRepository } from "./repository.ts";
 
 export const systemFiles: InputFiles = {
   async list(path) {
@@ -24,7 +24,6 @@ export const systemFiles: InputFiles = {
   },
   hasProgram: (name) => (process.env.PATH ?? "").split(delimiter).some((each) => existsSync(join(each, name))),
   repositoryOf: inspectRepository,
-  commitStatus,
   changedFiles,
   download,
   downloadDirectory,

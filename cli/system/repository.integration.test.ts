@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, utimesSync,
 import { tmpdir } from "node:os";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { download } from "./download-repository.ts";
-import { changedFiles, commitStatus, inspectRepository } from "./repository.ts";
+import { changedFiles, inspectRepository } from "./repository.ts";
 
 let root = "";
 let origin = "";
@@ -51,21 +51,6 @@ test("a clone reports its commit, its base and the files that a push would chang
     commit: { message: "Write two", parent: base, author: { name: "Tester" } },
   });
   expect(await changedFiles(clone, "upstream")).toEqual(["né w.txt", "untracked.txt"]);
-});
-
-test("a failure of Git is distinguished from a file that is not committed", async () => {
-  const file = `${origin}/ci.yml`;
-  writeFileSync(file, "one");
-  expect(await commitStatus(file, "one")).toBe("uncommitted");
-  commit(origin, "ci.yml", "one");
-  writeFileSync(`${origin}/new.yml`, "one");
-  expect(await commitStatus(file, "one")).toBe("committed");
-  expect(await commitStatus(file, "two")).toBe("uncommitted");
-  expect(await commitStatus(`${origin}/new.yml`, "one")).toBe("uncommitted");
-  writeFileSync(`${origin}/.git/config`, "[broken");
-  expect(await commitStatus(file, "one")).toEqual({ gitError: expect.stringContaining(".git/config") });
-  vi.stubEnv("PATH", root);
-  expect(await commitStatus(file, "one")).toEqual({ gitError: "git is not in PATH" });
 });
 
 test("a branch is downloaded again after a day, and the old copy is used if that fails", async () => {

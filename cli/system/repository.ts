@@ -1,9 +1,7 @@
 /** Asks Git about the repository that contains a workflow file. */
 import { execFile } from "node:child_process";
-import { realpath } from "node:fs/promises";
-import { basename, dirname, resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { promisify } from "node:util";
-import { errorMessage } from "#util/error-message.ts";
 import type { InputFiles, Repository } from "../environment.ts";
 
 /** Every step receives the commit message as part of the event. */
@@ -80,24 +78,6 @@ async function mergeBase(directory: string, branches: readonly string[]): Promis
 
   return undefined;
 }
-
-/** Unlike `git status`, this also notices an ignored file, and starts none of the repository's filter programs. */
-export const commitStatus: InputFiles["commitStatus"] = async (path, text) => {
-  const file = await realpath(path).catch(() => undefined);
-  if (file === undefined) return "uncommitted";
-
-  try {
-    const blob = await runGit(dirname(file), "rev-parse", "--verify", "-q", `HEAD:./${basename(file)}`);
-    const committed = await runGit(dirname(file), "cat-file", "blob", blob);
-    // Git can convert line endings when it checks out a file.
-    return committed.replaceAll("\r\n", "\n") === text.trim().replaceAll("\r\n", "\n") ? "committed" : "uncommitted";
-  } catch (error) {
-    const { code, stderr } = error as { code?: string | number; stderr?: string };
-    // Git exits with 1 if there is no commit or no such file in it, and with 128 if it cannot read the repository.
-    if (code === 1 && !stderr) return "uncommitted";
-    return { gitError: code === "ENOENT" ? "git is not in PATH" : stderr?.trim() || errorMessage(error) };
-  }
-};
 
 export const changedFiles: InputFiles["changedFiles"] = async (directory, since) => {
   const defaultBranch = `refs/remotes/origin/${(await readDefaultBranch(directory)) ?? "HEAD"}`;

@@ -439,12 +439,13 @@ test("delete takes names, or filters, and never everything by accident", async (
 
 test("a workflow is run from files, followed with its output, shown, and its artifact downloaded", async () => {
   const followed = await krt("workflow", "run", "-f", "examples/data-sharing/workflow.yaml", "--follow");
-  expect(followed.err).toBe("Workflow ci-data-sharing-demo created\n");
+  expect(followed.err).toMatch(/^Starting a trial.*\n$/);
   expect(followed.code).toBe(0);
   expect(followed.out).toMatch(/^build\/checkout Succeeded/m);
   const [, name = ""] = /^✔ (ci-data-sharing-demo-\S+) {2}Succeeded/m.exec(followed.out) ?? [];
 
   expect((await krt("wf", "ls", "-w", "ci-data-sharing-demo", "--phase", "succeeded")).out).toContain(name);
+  await krt("workflow", "deploy", "-f", "examples/data-sharing/workflow.yaml");
   expect((await krt("wf", "ls", "--templates", "-o", "name")).out).toBe("workflow.kruntimes.io/ci-data-sharing-demo\n");
   expect((await krt("wf", "get", name)).out).toMatch(/^✔ .*\n├─ ✔ build/);
   expect((await krt("wf", "watch", name)).code).toBe(0);

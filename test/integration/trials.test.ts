@@ -55,13 +55,29 @@ const pause = (name: string) =>
     .of(workflows)
     .patch({ name, namespace }, { spec: { on: { schedule: [{ cron: "0 0 29 2 *", suspend: true }] } } });
 
-test("running a file stores an unmanaged Workflow, reports its triggers and keeps its pause", async () => {
-  const first = await succeeds(`run -f ${await fileOf(workflow("plain", yearly("echo 1")))}`);
-  expect(first.err).toContain('Workflow plain created\n  schedule "0 0 29 2 *" (UTC) is active');
-  await pause("plain");
-  const second = await succeeds(`run -f ${await fileOf(workflow("plain", yearly("echo 2")))}`);
-  expect(second.err).toContain('Workflow plain configured\n  schedule "0 0 29 2 *" (UTC) is suspended');
-  expect((await cluster.get(workflowRuns, second.out)).spec.trial).toBeUndefined();
+test("running a file stores no Workflow, and replaces none, whoever has created it", async () => {
+  const file = await fileOf(workflow("plain", yearly("echo draft")));
+  expect((await succeeds(`run -f ${file}`)).err).toContain(`workflow deploy -f ${file}`);
+  expect(await krt("run plain")).toMatchObject({ code: 5, err: expect.stringContaining("workflow deploy -f FILE") });
+
+  const { spec } = await cluster.create(workflows, { metadata: { name: "plain", namespace }, spec: running("true") });
+  expect((await succeeds(`run -f ${file} --follow`)).out).toContain("| draft");
+  expect((await cluster.get(workflows, "plain")).spec).toEqual(spec);
+});
+
+test("a WorkflowRun in a file is a trial only if it uses a definition from the files, or with --trial", async () => {
+  await succeeds(`deploy -f ${await fileOf(workflow("stored", running("true")))}`);
+  const run = { ...manifest("WorkflowRun", "", { workflowRef: { name: "stored" } }), metadata: { generateName: "r-" } };
+  async function trialOf(flags: string, ...others: object[]) {
+    const { out } = await succeeds(`run -f ${await fileOf(run, ...others)}${flags}`);
+    return (await cluster.get(workflowRuns, out)).spec.trial;
+  }
+
+  expect(await trialOf("")).toBeUndefined();
+  expect(await trialOf("", workflow("unused", running("true")))).toBeUndefined();
+  expect(await trialOf(" --trial")).toBeDefined();
+  expect(await trialOf("", workflow("stored", running("true")))).toHaveProperty("workflows.stored");
+  await expect(cluster.get(workflows, "unused")).rejects.toMatchObject(missing);
 });
 
 test("--name names the run of a file, unless the file starts several runs", async () => {
@@ -89,7 +105,7 @@ test("a draft of a deployed Workflow runs as a trial, which changes no object an
   expect((await cluster.get(configMaps, "added")).data).toEqual({ value: "draft" });
   expect((await succeeds("list")).out).toMatch(new RegExp(`${trial.out} +nightly\\(trial\\)`));
 
-  const regular = await succeeds(`run -f ${deployed}`);
+  const regular = await succeeds("run nightly");
   const stored = await cluster.until(workflows, "nightly", ({ status }) => status?.lastRun?.name === regular.out);
   expect(stored.spec).toEqual(spec);
   expect(stored.status?.lastFailureTime).toBeUndefined();
@@ -181,7 +197,7 @@ test("a run that a webhook starts gets the deployed source", async () => {
   expect(await lastResult("hooked")).toBe("Succeeded");
 });
 
-test("a file can add a ConfigMap to its Runtime and read it, except in a trial", async () => {
+test("a run explains that it does not add a ConfigMap to its Runtime, and a deployment adds it", async () => {
   const runtime = bashRuntime({ replicas: 0 }, "edited");
   await cluster.create(runtimes, runtime);
   const env = { VALUE: { valueFrom: { configMapKeyRef: { name: "listed", key: "value" } } } };
@@ -189,9 +205,9 @@ test("a file can add a ConfigMap to its Runtime and read it, except in a trial",
   const listing = (name: string) =>
     fileOf(manifest("Runtime", "edited", { ...runtime.spec, configMaps: [name] }), reader);
   expect((await krt(`run -f ${await listing("other")}`)).err).toContain("does not list ConfigMap listed");
-  expect((await krt(`run -f ${await listing("listed")} --trial`)).err).toContain("a trial does not update");
+  expect((await krt(`run -f ${await listing("listed")}`)).err).toContain("a run does not update");
   await expect(cluster.get(workflows, "reader")).rejects.toMatchObject(missing);
-  expect((await succeeds(`run -f ${await listing("listed")}`)).err).toContain("Runtime edited configured");
+  expect((await succeeds(`deploy -f ${await listing("listed")}`)).out).toContain("Runtime edited configured");
 });
 
 /** Waits until krt shows the output that the gate declares, and resumes the run that krt names. */

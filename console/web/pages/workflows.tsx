@@ -31,7 +31,8 @@ export function Workflows({ namespace }: { readonly namespace?: string }) {
       wordsOf={({ spec }) => [spec.name]}
       empty={
         <>
-          No Workflows found. Create one with <code>kubectl apply -f FILE</code>.
+          No Workflows found. Store one with <code>krt workflow deploy -f FILE</code> or{" "}
+          <code>kubectl apply -f FILE</code>.
         </>
       }
     />

@@ -12,14 +12,13 @@ import { withPauses } from "./pauses.ts";
 const maxAnnotationBytes = 256 * 1024;
 
 /** A file that was exported from a cluster has kubectl's record of an earlier version. */
-function withoutLastApplied(object: Definition["object"]): Definition["object"] {
+export function withoutLastApplied(object: Definition["object"]): Definition["object"] {
   const { [annotations.lastApplied]: record, ...others } = object.metadata.annotations ?? {};
   return record === undefined ? object : { ...object, metadata: { ...object.metadata, annotations: others } };
 }
 
 /** A deployment starts kubectl's record, except for a Secret, whose values do not belong in its metadata. */
-const startsRecord = ({ resource, object }: Definition): boolean =>
-  resource.kind !== secrets.kind && object.metadata.annotations?.[annotations.deployed] !== undefined;
+const startsRecord = ({ resource }: Definition): boolean => resource.kind !== secrets.kind;
 
 /** Adds kubectl's record of the content to annotations, if it fits. */
 function withRecord(others: Readonly<Record<string, string>>, content: object): Record<string, string> {
@@ -27,7 +26,7 @@ function withRecord(others: Readonly<Record<string, string>>, content: object): 
   return jsonBytes(recorded) <= maxAnnotationBytes ? recorded : others;
 }
 
-/** Builds the first version of an object. */
+/** Builds the object that a first deployment creates. */
 export function firstVersion(definition: Definition): Definition["object"] {
   const content = withoutLastApplied(definition.object);
   if (!startsRecord(definition)) return content;
@@ -48,7 +47,7 @@ function mergedMetadata(definition: Definition, { metadata }: KubeObject): Objec
   return {
     ...metadata,
     ...(labels && { labels: { ...metadata.labels, ...labels } }),
-    ...((declaredAnnotations ?? record) && { annotations: merged }),
+    ...(Object.keys(merged).length > 0 && { annotations: merged }),
   };
 }
 

@@ -7,7 +7,7 @@ import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound } from "#kube/transport.ts";
 import { withPlaceholderSource } from "#workflows/source/source.ts";
 import { type Definition, isWorkflow } from "./definition.ts";
-import { firstVersion, isUnchanged, mergePatch, replacement } from "./replacement.ts";
+import { firstVersion, isUnchanged, mergePatch, replacement, withoutLastApplied } from "./replacement.ts";
 
 /**
  * Kinds that are patched, because the server fills in fields that cannot be removed. All other kinds are replaced, so a
@@ -55,12 +55,15 @@ export async function readStored({ resource, object }: Definition, client: Clien
 }
 
 /** Returns the new object, or undefined if an object with its name exists. */
-export async function createIfMissing(definition: Definition, client: Client): Promise<KubeObject | undefined> {
+export const createIfMissing = (definition: Definition, client: Client): Promise<KubeObject | undefined> =>
+  create(definition, withoutLastApplied(definition.object), client);
+
+async function create(definition: Definition, object: Definition["object"], client: Client) {
   // Reading first needs neither permission to create the object nor free quota.
   if ((await readStored(definition, client)) !== undefined) return undefined;
 
   try {
-    return await client.of(definition.resource).create(firstVersion(definition), strict);
+    return await client.of(definition.resource).create(object, strict);
   } catch (error) {
     if (isAlreadyExists(error)) return undefined;
     throw error;
@@ -72,20 +75,20 @@ export interface StoreResult {
   readonly stored: KubeObject;
 }
 
-/** @param mustKeep is called again if the object changes before the update */
+/** @param checkExisting throws to prevent the update. It is called again if the object changes before the update. */
 export async function createOrReplace(
   definition: Definition,
   client: Client,
-  mustKeep?: (existing: KubeObject) => boolean,
+  checkExisting?: (existing: KubeObject) => void,
 ): Promise<StoreResult> {
-  const created = await createIfMissing(definition, client);
+  const created = await create(definition, firstVersion(definition), client);
   if (created !== undefined) return { outcome: "created", stored: created };
 
   const objects = client.of(definition.resource);
   const { name, namespace } = definition.object.metadata;
   for (let tries = 1; ; tries++) {
     const existing = await objects.get({ name, namespace });
-    if (mustKeep?.(existing)) return { outcome: "skipped", stored: existing };
+    checkExisting?.(existing);
 
     try {
       const stored = patched.has(definition.resource.kind)

@@ -8,7 +8,6 @@ import { type Definition, isTemplate, isWork, isWorkflow } from "./definition.ts
 import { WorkflowFileError } from "./errors.ts";
 import { withNeededJobs } from "./needed-jobs.ts";
 import { calledFirst } from "./order.ts";
-import { asDeployed } from "./ownership.ts";
 import { readDefinitions } from "./read-file.ts";
 import { beforeUpload, createIfMissing, createOrReplace, dryRunClient, readStored, type StoreResult } from "./store.ts";
 import { asTrial, calledBy, usedTemplates } from "./trial.ts";
@@ -76,7 +75,7 @@ export async function deployFile(file: string, deps: ClientDeps): Promise<Record
   if (!allDefinitions.some(isTemplate))
     throw new WorkflowFileError(`${file}: there is no Workflow or Action to deploy`);
 
-  const definitions = allDefinitions.filter((each) => !isWork(each)).map(asDeployed);
+  const definitions = allDefinitions.filter((each) => !isWork(each));
   const upload = await pack(file, definitions.filter(isTemplate), deps);
   for (const definition of definitions) await createOrReplace(beforeUpload(definition), dryRunClient(client));
   const outcomes: Record<string, StoreResult["outcome"]> = {};

@@ -29,26 +29,27 @@ test("each run of a GitHub workflow shows its own event and commit, and the over
   await writeFile(join(cwd, "ci.yml"), workflow);
   git("init", "-q", "-b", "main");
   git("add", ".");
-  async function submit(...flags: string[]) {
-    git("commit", "-q", "--allow-empty", "-m", "Change");
+  git("commit", "-q", "-m", "Change");
+  const commit = git("rev-parse", "HEAD").slice(0, 7);
+  async function succeeds(...args: string[]): Promise<string> {
     const env = { KUBECONFIG: fixture.cluster.cluster.kubeconfig };
-    const { out, err, code } = await krt(["workflow", "run", "-f", "ci.yml", ...flags], { cwd, env });
+    const { out, err, code } = await krt(["workflow", ...args], { cwd, env });
     expect(code, err).toBe(0);
-    expect((await fixture.cluster.workflowFinished(out.trim())).status?.phase).toBe("Succeeded");
-    return git("rev-parse", "HEAD").slice(0, 7);
+    return out.trim();
   }
 
-  const first = await submit();
+  await writeFile(join(cwd, "imported.yaml"), await succeeds("import", "ci.yml"));
+  await succeeds("deploy", "-f", "imported.yaml");
   git("checkout", "-q", "-b", "topic");
-  const second = await submit("--event", "pull_request");
+  const trial = await succeeds("run", "-f", "ci.yml", "--event", "pull_request");
+  expect((await fixture.cluster.workflowFinished(trial)).status?.phase).toBe("Succeeded");
   expect((await fixture.cluster.get(workflows, "ci")).metadata.generation).toBe(1);
 
   const page = await fixture.open("/ns/default/workflows/ci");
-  await page.getByText(`#1 push on main at ${first} by krt`).waitFor();
   await page.getByLabel("level").waitFor();
   expect(await page.getByRole("form").getByRole("textbox").count()).toBe(1);
-  const facts = `#2 pull_request on pull/1/merge at ${second} by krt`;
-  await page.getByRole("row").filter({ hasText: facts }).getByRole("link").click();
+  const facts = `#1 pull_request on pull/1/merge at ${commit} by krt`;
+  await page.goto(page.url().replace("/workflows/ci", `/workflowruns/${trial}`));
   await page.getByRole("link", { name: /Run fast tests for topic with \*\*\*/ }).waitFor();
   await page.locator(".run-head").getByText(facts).waitFor();
   expect(await page.getByText("github_sha").isVisible()).toBe(false);
@@ -59,7 +60,7 @@ test("each run of a GitHub workflow shows its own event and commit, and the over
   await page.getByText("Override the GitHub context").click();
   await page.getByLabel("github_actor").fill("reviewer");
   await page.getByRole("button", { name: "Run ci" }).click();
-  await page.locator(".run-head").getByText("#3 push on main at the latest commit by reviewer").waitFor();
+  await page.locator(".run-head").getByText("#1 push on main at the latest commit by reviewer").waitFor();
   const started = await fixture.cluster.get(workflowRuns, /workflowruns\/([^/?]+)/.exec(page.url())?.[1] ?? "");
   expect(started.spec.inputs).toEqual({ level: "low", github_actor: "reviewer" });
   expect(fixture.pageErrors).toEqual([]);

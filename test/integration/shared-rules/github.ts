@@ -35,6 +35,12 @@ async function commit(f: Fixture, files: Readonly<Record<string, string | object
 const submit = (f: Fixture, name: string) =>
   f.krt(["workflow", "run", "-f", f.path("repository/ci.yml"), "--name", name]);
 
+async function deploy(f: Fixture) {
+  const imported = await f.krt(["workflow", "import", f.path("repository/ci.yml")]);
+  if (imported.code !== 0) return imported;
+  return f.krt(["workflow", "deploy", "-f", await f.write("imported.yaml", imported.out)]);
+}
+
 export const github: Column = {
   ...shared,
 
@@ -51,6 +57,7 @@ export const github: Column = {
     const called = file({ inner: job([checkout, show("inner"), secondAttempt]) }, "workflow_call");
     await commit(f, { "ci.yml": file(jobs), "called.yml": called, version: "one" });
     await submit(f, "submitted");
+    await deploy(f);
     // Like a scheduled run, this run looks up the latest commit.
     await f.krtOk("workflow run ci --name stored");
     const names = ["submitted", "stored"];
@@ -72,17 +79,15 @@ export const github: Column = {
     await f.runtime();
     const on = { push: null, schedule: [{ cron: "0 3 29 2 *" }] };
     const printing = (text: string, more?: object) => file({ build: job([{ run: `echo ${text}` }], more) }, on);
-    await commit(f, { README: "" });
-    await f.write("repository/ci.yml", JSON.stringify(printing("the old version")));
-    f.expect((await submit(f, "untracked")).err).toMatch(/^Starting a trial.* is not committed/);
+    await commit(f, { "ci.yml": printing("the old version") });
+    await submit(f, "committed");
     f.expect((await f.client.of(workflows).list()).items).toEqual([]);
 
-    await commit(f, {});
-    f.expect((await submit(f, "committed")).err).toContain("is active");
+    f.expect((await deploy(f)).out).toContain("is active");
     await f.write("repository/ci.yml", JSON.stringify(printing("a draft")));
     await submit(f, "draft");
     await commit(f, { "ci.yml": printing("an invalid version", { needs: "missing" }) });
-    f.expect((await submit(f, "invalid")).code).not.toBe(0);
+    f.expect((await deploy(f)).code).not.toBe(0);
 
     await f.krtOk("workflow run ci --name stored");
     f.expect(await logAfter(f, "draft")).toContain("a draft");

@@ -27,7 +27,7 @@ from .definitions import (
     read_definitions,
 )
 from .errors import NoClusterError, StatusError
-from .replacement import as_deployed, first_version, is_unchanged, replacement
+from .replacement import first_version, is_unchanged, replacement
 from .requests import Request, json_request, resource_path
 from .workflows import new_workflow_run, with_selection
 
@@ -74,7 +74,7 @@ async def prepare_trial(
 
 async def deploy_file(api: AsyncApi, file: str | os.PathLike[str]) -> dict[str, str]:
     _require_api_server(api, "deploying a workflow file")
-    definitions = [as_deployed(each) for each in await to_thread(read_definitions, file, api.namespace)]
+    definitions = await to_thread(read_definitions, file, api.namespace)
     templates = [each for each in definitions if each["kind"] in TEMPLATES]
     others = [each for each in definitions if each["kind"] not in TEMPLATES + WORK]
     if not templates:

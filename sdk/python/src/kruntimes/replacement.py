@@ -10,12 +10,6 @@ MAX_ANNOTATION_BYTES = 256 * 1024
 """The API server's limit for all annotations of an object."""
 
 
-def as_deployed(definition: Object) -> Object:
-    """Marks a definition as deployed, so that running a file no longer replaces it."""
-    annotations = {**mapping(definition["metadata"].get("annotations")), "kruntimes.io/deployed": "true"}
-    return {**definition, "metadata": {**definition["metadata"], "annotations": annotations}}
-
-
 def first_version(definition: Object) -> Object:
     """Builds the object that a first deployment creates."""
     return {**definition, "metadata": _with_record(definition["metadata"], definition)}

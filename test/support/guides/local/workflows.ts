@@ -76,7 +76,7 @@ export const workflows: readonly BlockTest[] = [
   },
   {
     page: "docs/concepts/code.md",
-    contains: "--trial",
+    contains: "deploy -f nightly.yaml",
     script: (block) => saveBlock("code.md", "nightly.yaml") + block,
     output: "...loading\nWorkflow nightly created",
   },

@@ -6,32 +6,23 @@ import { createApiServer } from "#apiserver/index.ts";
 import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
-import { propertiesOf } from "#util/json.ts";
 import { manifestsOf } from "../testing/manifests.ts";
-import { orderedPlan } from "./plan.ts";
-import { submit } from "./submit.ts";
+import { deploy } from "./deploy.ts";
 
 function setup() {
   const clock = new VirtualClock();
   const api = createApiServer({ crds: platformCrds(), clock, random: seededRandom(7) });
   const client = createClient(memoryTransport(api, clock));
   const notes: string[] = [];
-  /** Submits only definitions, which a persistent cluster keeps. */
   const put = async (text: string) => {
     notes.length = 0;
-    await submit(
-      { definitions: manifestsOf(text), executions: [] },
-      {
-        client,
-        sources: { upload: async (manifest) => manifest },
-        deployCommand: "",
-        importCommand: "",
-        note: (note) => notes.push(note),
-      },
-    );
+    await deploy(manifestsOf(text), {
+      client,
+      sources: { upload: async (manifest) => manifest },
+      note: (note) => notes.push(note),
+    });
     return notes.join();
   };
 
@@ -83,7 +74,8 @@ kind: Runtime
 metadata: {name: bash}
 spec:
   template: {spec: {containers: [{name: runtime, image: bash}]}}
-${more}`;
+${more}---
+${workflow("")}`;
   const ref = { name: "bash", namespace: "default" };
   await put(runtime("  secrets: [a]\n"));
   await client.of(runtimes).patch(ref, { spec: { replicas: 3 } });
@@ -97,7 +89,8 @@ ${more}`;
 
 test("keys removed from a Secret's file are deleted, but server-set fields of a claim are kept", async () => {
   const { client, put } = setup();
-  const secret = (data: string) => `apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData: {${data}}\n`;
+  const secret = (data: string) =>
+    `apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData: {${data}}\n---\n${workflow("")}`;
   await put(secret("a: x, b: y"));
   await put(secret("a: x"));
   const { data } = (await client.of(secrets).get({ name: "s", namespace: "default" })) as { data?: object };
@@ -106,7 +99,8 @@ test("keys removed from a Secret's file are deleted, but server-set fields of a 
 kind: PersistentVolumeClaim
 metadata: {name: c}
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
-`;
+---
+${workflow("")}`;
   const ref = { name: "c", namespace: "default" };
   await put(claim);
   await client.of(persistentVolumeClaims).patch(ref, { spec: { volumeName: "pv-1" } });
@@ -114,36 +108,22 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
   expect(await client.of(persistentVolumeClaims).get(ref)).toMatchObject({ spec: { volumeName: "pv-1" } });
 });
 
-/** Runs a file in a cluster whose admission policy allows only these fields in the spec of a WorkflowRun. */
-function runUnderPolicy(allowed: readonly string[], trial = false) {
-  const { transport } = setup().client;
-  async function request<T>(sent: ApiRequest): Promise<T> {
-    const fields = sent.path.endsWith("/workflowruns") ? Object.keys(propertiesOf(propertiesOf(sent.body).spec)) : [];
-    if (fields.every((field) => allowed.includes(field))) return transport.request(sent);
+test("an import does not replace the Workflow of another repository", async () => {
+  const { client, put } = setup();
+  const imported = (repository: string) =>
+    `${workflow("")}  github: {settings: {context: {server_url: "https://git.example.com", repository: ${repository}}}}\n`;
+  await put(imported("team/shop"));
 
-    const message = "ValidatingAdmissionPolicy 'fields' with binding 'fields' denied request: failed expression";
-    throw new StatusError(failure(422, "Invalid", message));
-  }
-
-  const client = createClient({ ...transport, request });
-  const submitted = submit(orderedPlan(manifestsOf(workflow(""))), {
-    client,
-    trial,
-    sources: { upload: async (manifest) => manifest },
-    deployCommand: "",
-    importCommand: "",
-    note: () => {},
-  });
-  return { client, submitted };
-}
-
-test("a policy that rejects trials does not prevent a regular run of a file", async () => {
-  expect(await runUnderPolicy(["workflowRef"]).submitted).toHaveLength(1);
-  await expect(runUnderPolicy(["workflowRef"], true).submitted).rejects.toThrow("denied request");
+  await expect(put(imported("team/blog"))).rejects.toThrow("belongs to the repository git.example.com/team/shop");
+  expect(await put(imported("team/shop"))).toBe("Workflow ci unchanged");
+  expect((await client.of(workflows).list({})).items).toHaveLength(1);
 });
 
-test("nothing is stored if a policy rejects the regular run", async () => {
-  const { client, submitted } = runUnderPolicy([]);
-  await expect(submitted).rejects.toThrow("denied request");
-  expect((await client.of(workflows).list({})).items).toEqual([]);
+test("a deployment warns about a tool that can undo it", async () => {
+  const { client, put } = setup();
+  await put(workflow(""));
+  const metadata = { annotations: { "meta.helm.sh/release-name": "etl" } };
+  await client.of(workflows).patch({ name: "ci", namespace: "default" }, { metadata });
+
+  expect(await put(workflow(""))).toContain("warning: Helm has its own copy");
 });
