@@ -81,6 +81,7 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "cli/local/act-hints.ts",
     "cli/manifests/github.ts",
     "console/server/github-",
+    "controllers/workflow-run/step/github-uploads.ts",
     "controllers/workflow-run/step/github.ts",
     "workflows/github/",
   ],
