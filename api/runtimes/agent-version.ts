@@ -7,7 +7,7 @@ import { annotations } from "../labels.ts";
 import type { AgentPod } from "./agent-pod.ts";
 
 /** Raise this version when the agent learns a field that it must not ignore. */
-export const currentAgentVersion = 10;
+export const currentAgentVersion = 11;
 
 /** The agent of the previous release. `scripts/install.sh` has the same values. */
 export const oldestAgent = { version: 10, release: "0.6.0" } as const;

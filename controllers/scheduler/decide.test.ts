@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import { type Decision, decide, lacksOnlyCapacity } from "./decide.ts";
 import { defaultPlugins } from "./plugins.ts";
 import { makeView, makeWorkload, makeWorkspace, prefers, type RunOptions, requires } from "./testing/builders.ts";
@@ -62,7 +63,7 @@ interface Waits {
 }
 
 const deleting = new FakeClusterState("p");
-deleting.bash = { uid: "u", deleting: true, capacity: { runs: 2 }, references: [] };
+deleting.bash = { uid: "u", deleting: true, capacity: { runs: 2 }, references: [], agentVersion: currentAgentVersion };
 
 const waits: Record<string, Waits> = {
   "no Runtime": {

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { PersistentWorkspace, PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs/spec.ts";
+import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import { decide } from "./decide.ts";
 import { Ledger } from "./ledger.ts";
 import { defaultPlugins } from "./plugins.ts";
@@ -223,6 +224,7 @@ function expectNoRunForgotten(cluster: FakeCluster): void {
       deleting: false,
       capacity: { runs: 2, gpu: 1 },
       references: [],
+      agentVersion: currentAgentVersion,
     }),
     pool: (key: string) => ledger.pool(key),
     podState: (key: string) => ledger.podState(key),

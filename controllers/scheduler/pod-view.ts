@@ -45,7 +45,6 @@ export interface PodView extends PodFeatures {
   /** Absent until Kubernetes has scheduled the Pod. */
   readonly node?: string;
   readonly availability: Availability;
-  readonly agentVersion: number;
   readonly capacity: Amounts;
   /** Set if the Pod is larger than its Runtime's template. */
   readonly size?: Size;
@@ -105,7 +104,6 @@ export function viewPod(
     ...(isIsolated(pod) && reservationOf(setOf(pod, replicaSet)) !== undefined && { reserved: true }),
     ...(hasDiskPressure(pod) && { diskPressure: true }),
     ...(space && { space }),
-    agentVersion: agentVersionOf(pod),
     ...featuresOfPod(pod),
   };
 }
@@ -116,6 +114,7 @@ export function featuresOfPod(pod: PodTemplateSpec): PodFeatures {
     serviceAccountName: identityOfPod(pod)?.serviceAccountName,
     references: referencesOfPod(pod),
     store: describeStore(storeOfPod(pod)),
+    agentVersion: agentVersionOf(pod),
   };
 }
 

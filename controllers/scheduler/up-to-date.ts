@@ -1,6 +1,7 @@
 import { describeStore } from "#api/artifacts/store-location.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { listedKeys } from "#api/runs/references.ts";
+import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
 
 /**
  * How long a workspace waits for an up-to-date Pod. A quota or a full cluster may prevent such a Pod from ever
@@ -10,6 +11,7 @@ export const maxUpdateWaitMs = 120_000;
 
 /** What a Pod provides to its Runs, or what a Runtime's spec requires it to provide. */
 export interface PodFeatures {
+  readonly agentVersion: number;
   /** Keys of the Secrets and ConfigMaps that Runs can refer to. */
   readonly references: readonly string[];
   /** The location of the artifact store. */
@@ -22,6 +24,7 @@ export interface PodFeatures {
 
 export function desiredFeatures(spec: RuntimeSpec): PodFeatures {
   return {
+    agentVersion: currentAgentVersion,
     references: listedKeys(spec),
     store: describeStore(spec.artifactStore),
     ...(spec.confinement === "Required" && { requiresConfinement: true }),
@@ -35,6 +38,7 @@ export function desiredFeatures(spec: RuntimeSpec): PodFeatures {
  */
 export function isUpToDate(pod: PodFeatures, desired: PodFeatures): boolean {
   return (
+    pod.agentVersion >= desired.agentVersion &&
     pod.store === desired.store &&
     (!desired.requiresConfinement || pod.requiresConfinement === true) &&
     pod.serviceAccountName === desired.serviceAccountName &&

@@ -27,12 +27,16 @@ export interface WorkspaceLayout {
   readonly lastWriter: string;
   /** HOME of every Run in it, so that steps of a job share caches and tool settings. */
   readonly home: string;
-  /** Contains `sharedTmp`. It can hold credentials, so it is outside the two directories that are saved. */
+  /** Contains `sharedTmp`, and the data of the job's services, which is never saved. */
   readonly tmp: string;
   /**
    * TMPDIR of the steps of a job. It is a subdirectory, because a confined Run cannot remove an allowed path itself.
    */
   readonly sharedTmp: string;
+  /**
+   * Where `sharedTmp` is from a save until the next Run. It cannot stay here, because the path is too long for sockets.
+   */
+  readonly savedTmp: string;
 }
 
 export interface RunLayout {
@@ -104,6 +108,7 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
     home: `${reserved}/home`,
     tmp,
     sharedTmp: `${tmp}/tmp`,
+    savedTmp: `${reserved}/saved-tmp`,
   };
 }
 

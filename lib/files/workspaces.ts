@@ -97,15 +97,35 @@ export async function restoreWorkspace(
   await writeMarker(files, layout, uid);
 }
 
-/** Creates the shared TMPDIR. An earlier Run may have removed it, or replaced it with a file or a link. */
-export async function prepareSharedTmp(files: Files, { tmp, sharedTmp }: WorkspaceLayout): Promise<void> {
-  for (const path of [tmp, sharedTmp]) {
-    const found = await files.stat(path);
-    if (found?.kind === "Directory") continue;
-    if (found !== undefined) await files.remove(path);
+/**
+ * Creates the shared TMPDIR, or brings it back after a save. An earlier Run may have removed it, or replaced it with a
+ * file or a link.
+ */
+export async function prepareSharedTmp(files: Files, { tmp, sharedTmp, savedTmp }: WorkspaceLayout): Promise<void> {
+  await replaceWithDirectory(files, tmp);
+  if (await isDirectory(files, sharedTmp)) return;
 
-    await files.makeDirectory(path);
-  }
+  await files.remove(sharedTmp);
+  if (await isDirectory(files, savedTmp)) await files.rename(savedTmp, sharedTmp);
+  else await files.makeDirectory(sharedTmp);
+}
+
+/** Moves the shared TMPDIR into a directory that is saved. No Run may be active. */
+export async function includeSharedTmp(files: Files, { tmp, sharedTmp, savedTmp }: WorkspaceLayout): Promise<void> {
+  if (!(await isDirectory(files, tmp)) || !(await isDirectory(files, sharedTmp))) return;
+
+  await files.remove(savedTmp);
+  await files.rename(sharedTmp, savedTmp);
+}
+
+const isDirectory = async (files: Files, path: string): Promise<boolean> =>
+  (await files.stat(path))?.kind === "Directory";
+
+async function replaceWithDirectory(files: Files, path: string): Promise<void> {
+  if (await isDirectory(files, path)) return;
+
+  await files.remove(path);
+  await files.makeDirectory(path);
 }
 
 /**

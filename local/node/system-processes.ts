@@ -1,12 +1,13 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
-import { readdir, readFile, rm } from "node:fs/promises";
+import { lstat, readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { getCompileCacheDir } from "node:module";
 import { killExecutorProcesses } from "#runtime/executor/leftovers.ts";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
 import type { Clock } from "#system/ports.ts";
 import { sleep } from "#system/ports.ts";
 import { unlessErrno } from "#util/fallback.ts";
+import { hash8 } from "#util/hash.ts";
 import { executorVariables } from "./inherited-variables.ts";
 import type { NodeLayout } from "./layout.ts";
 import { followLines } from "./lines.ts";
@@ -21,7 +22,7 @@ const inherited = ["PATH", "LANG", "LC_ALL", "TZ", "HOME", "USER", "TMPDIR"];
  */
 export function systemProcesses(entry: readonly string[], layout: NodeLayout, clock: Clock): Processes {
   return {
-    start: (request) => startProcess(entry, request),
+    start: (request) => startProcess(entry, request, layout),
     async endPod(podUid, except = new Set()) {
       // A process may fork before it is signalled, so repeat until none is left.
       for (;;) {
@@ -34,7 +35,7 @@ export function systemProcesses(entry: readonly string[], layout: NodeLayout, cl
 
       // Daemons that have overwritten their environment no longer carry the Pod's mark.
       await killExecutorProcesses(layout.executorSocket(podUid), clock);
-      await removeTemporaryDirectories(podUid);
+      await removeTemporaryDirectories(podUid, layout);
     },
   };
 }
@@ -42,10 +43,27 @@ export function systemProcesses(entry: readonly string[], layout: NodeLayout, cl
 /** Jobs of GitHub workflows create a directory in /tmp. In a real Pod, it is deleted with the container. */
 const temporaryPrefix = (podUid: string): string => `krt-${podUid.slice(0, 8)}-`;
 
-async function removeTemporaryDirectories(podUid: string): Promise<void> {
-  const names = (await readdir("/tmp").catch(() => [])).filter((name) => name.startsWith(temporaryPrefix(podUid)));
+/** The directories with this prefix have a link to the temporary directory of each workspace. */
+const clusterPrefix = ({ pods }: NodeLayout): string => `krt-${hash8(pods)}-`;
+
+async function removeTemporaryDirectories(podUid: string, layout: NodeLayout): Promise<void> {
+  const names = await readdir("/tmp").catch(() => []);
+  const withPrefix = (prefix: string) => names.filter((name) => name.startsWith(prefix)).map((name) => `/tmp/${name}`);
   // A directory that cannot be deleted must not keep the Pod from ending.
-  await Promise.allSettled(names.map((name) => rm(`/tmp/${name}`, { recursive: true, force: true })));
+  await Promise.allSettled(
+    withPrefix(temporaryPrefix(podUid)).map((path) => rm(path, { recursive: true, force: true })),
+  );
+  await Promise.allSettled(withPrefix(clusterPrefix(layout)).map(removeBrokenLinks));
+}
+
+/** The links to a Pod's workspaces lead through that Pod's links. Removes the directory too, if it is then empty. */
+async function removeBrokenLinks(directory: string): Promise<void> {
+  if (!(await lstat(directory)).isDirectory()) return;
+
+  for (const name of await readdir(directory))
+    if (!existsSync(`${directory}/${name}`)) await rm(`${directory}/${name}`, { force: true });
+
+  await rmdir(directory);
 }
 
 /** The compiled programs include a separate build of the step runner, which starts faster. */
@@ -54,7 +72,7 @@ function stepEntry(entry: readonly string[]): readonly string[] {
   return existsSync(compiled) ? [entry[0] ?? "", compiled] : entry;
 }
 
-function startProcess(entry: readonly string[], request: StartRequest): Process {
+function startProcess(entry: readonly string[], request: StartRequest, layout: NodeLayout): Process {
   const [node = "", ...program] = entry;
   const isExecutor = request.args[0] === "executor";
   const nodeArguments = isExecutor ? executorNodeArguments : [];
@@ -69,7 +87,10 @@ function startProcess(entry: readonly string[], request: StartRequest): Process 
       env: {
         ...Object.fromEntries(inherited.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))),
         ...(isExecutor && executorVariables(process.env, stepEntry(entry), getCompileCacheDir())),
-        ...(isExecutor && { KRUNTIMES_TMP_PREFIX: `/tmp/${temporaryPrefix(request.podUid)}` }),
+        ...(isExecutor && {
+          KRUNTIMES_TMP_PREFIX: `/tmp/${temporaryPrefix(request.podUid)}`,
+          KRUNTIMES_CLUSTER_TMP_PREFIX: `/tmp/${clusterPrefix(layout)}`,
+        }),
         ...request.env,
         [podMark]: request.podUid,
       },

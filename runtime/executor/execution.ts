@@ -53,7 +53,7 @@ export interface ExecutionDeps extends KillDeps {
   /** Absent if every shim must run. */
   readonly shims?: Shims | undefined;
   /** Present only on a local cluster. */
-  readonly shortenTmp?: (tmp: string) => string;
+  readonly shortenTmp?: (tmp: string, namespace?: string) => string;
 }
 
 /** How long leftover processes have to exit on their own. It is also the time between SIGTERM and SIGKILL. */
@@ -231,7 +231,8 @@ export class Execution implements ProcessListener {
     }
 
     const env = environmentOf(this.#request, this.#deps.containerEnv, this.#deps.executor);
-    if (env.TMPDIR && this.#deps.shortenTmp) env.TMPDIR = this.#deps.shortenTmp(env.TMPDIR);
+    for (const name of ["TMPDIR", "RUNNER_TEMP"])
+      if (env[name] && this.#deps.shortenTmp) env[name] = this.#deps.shortenTmp(env[name], env.KRUNTIME_NAMESPACE);
 
     const paths = { own: this.#request.env.PATH && env.PATH, container: this.#deps.containerEnv.PATH };
     const argv = argvOf(this.#request, this.#deps.interpreter, paths);

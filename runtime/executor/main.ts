@@ -1,7 +1,7 @@
 /** The entry point of the executor, which runs in the user's container and starts all its processes. */
 
 import { randomUUID } from "node:crypto";
-import { readlinkSync, statSync, symlinkSync } from "node:fs";
+import { statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, resolve } from "node:path";
 import type { LimitAmounts, StorageBudget } from "#api/runs/limits.ts";
@@ -17,8 +17,9 @@ import { NamedPipes, plainPipes } from "#runtime/executor/pipes.ts";
 import { scanProcesses, systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { serve } from "#runtime/executor/server.ts";
 import { Shims } from "#runtime/executor/shims.ts";
-import { type Links, tmpShortener } from "#runtime/executor/short-tmp.ts";
+import { tmpShortener } from "#runtime/executor/short-tmp.ts";
 import { createStderrLogger } from "#runtime/executor/stderr-logger.ts";
+import { systemLinks } from "#runtime/executor/system-links.ts";
 import { ProcessTags } from "#runtime/executor/tags.ts";
 import { Accounts } from "#runtime/executor/usage/accounts.ts";
 import { DiskGuard } from "#runtime/executor/usage/disk-guard.ts";
@@ -69,16 +70,6 @@ export interface RunningExecutor {
 const closeGraceMs = 1000;
 /** The default grace period for executions when the executor itself is terminated. */
 const stopGraceMs = 2000;
-
-/** The local cluster deletes the files with this prefix when the Pod ends. */
-const systemLinks = (prefix: string): Links => ({
-  create(target) {
-    const link = `${prefix}${randomUUID().slice(0, 8)}`;
-    symlinkSync(target, link);
-    return link;
-  },
-  read: (link) => readlinkSync(link),
-});
 
 /** Starts an executor in this process, without touching the process's own signals. */
 export async function startExecutor(options: ExecutorOptions): Promise<RunningExecutor> {
@@ -143,7 +134,11 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     tags,
     confinement,
     shims: canBypassShims ? new Shims(containerEnv) : undefined,
-    ...(localTmpPrefix && { shortenTmp: tmpShortener(systemLinks(localTmpPrefix)) }),
+    ...(localTmpPrefix && {
+      shortenTmp: tmpShortener(
+        systemLinks(localTmpPrefix, containerEnv.KRUNTIMES_CLUSTER_TMP_PREFIX ?? localTmpPrefix),
+      ),
+    }),
   };
   const executions = new Executions(bootId, deps);
   const found = await executions.clearPredecessors();

@@ -12,19 +12,23 @@ export interface Links {
   /** Creates a link with an unused name, and returns its path. */
   create(target: string): string;
   read(link: string): string;
+  /**
+   * Points a link at the temporary directory of a workspace, and returns its path. All Pods return the same path, so
+   * the paths that a job has recorded stay valid when it moves.
+   */
+  forWorkspace(target: string, namespace: string): string;
 }
 
-/**
- * TMPDIR ends with `/RUN_UID/ATTEMPT/tmp` or `/WORKSPACE_HASH/tmp`, so Runs can share a link to the directory above
- * that.
- */
-const ownSuffix = /(?<=\/runs)\/[^/]+\/\d+\/tmp$|(?<=\/\.kruntimes\/tmp)\/[0-9a-f]+\/tmp$/;
-const linkTarget = (tmp: string): string => tmp.replace(ownSuffix, "");
+const runSuffix = /(?<=\/runs)\/[^/]+\/\d+\/tmp$/;
+const workspaceSuffix = /(?<=\/\.kruntimes\/tmp)\/[0-9a-f]+\/tmp$/;
+
+/** Returns the directory that `/tmp/krt-NAME` stands for. */
+const linkTarget = (tmp: string): string => tmp.replace(runSuffix, "").replace(workspaceSuffix, "");
 
 /**
  * Returns a function that returns a short path for the same directory, or the original path if it cannot create a link.
  */
-export function tmpShortener(links: Links): (tmp: string) => string {
+export function tmpShortener(links: Links): (tmp: string, namespace?: string) => string {
   const known = new Map<string, string>();
   function linkTo(target: string): string {
     const link = known.get(target);
@@ -39,12 +43,14 @@ export function tmpShortener(links: Links): (tmp: string) => string {
     return created;
   }
 
-  return (tmp) => {
-    if (Buffer.byteLength(tmp) <= maxBytes || !ownSuffix.test(tmp)) return tmp;
-
-    const target = linkTarget(tmp);
+  return (tmp, namespace = "") => {
     try {
-      return `${linkTo(target)}/${posix.relative(target, tmp)}`;
+      const isShared = workspaceSuffix.test(tmp);
+      if (!isShared && (Buffer.byteLength(tmp) <= maxBytes || !runSuffix.test(tmp))) return tmp;
+
+      const target = linkTarget(tmp);
+      const short = `${linkTo(target)}/${posix.relative(target, tmp)}`;
+      return isShared ? `${links.forWorkspace(posix.dirname(short), namespace)}/tmp` : short;
     } catch {
       return tmp;
     }

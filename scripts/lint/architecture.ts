@@ -127,6 +127,7 @@ export const adapters: readonly string[] = [
   "runtime/executor/process.ts",
   "runtime/executor/server.ts",
   "runtime/executor/stderr-logger.ts",
+  "runtime/executor/system-links.ts",
   "runtime/testing/test-executor.ts",
   "lib/process/early-port.ts",
   "runtime/injector/copy.ts",

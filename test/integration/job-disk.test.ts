@@ -45,21 +45,21 @@ async function runsWithFiles(): Promise<(string | undefined)[]> {
   return items.map(({ metadata }) => metadata.labels?.[labels.workflowRun]);
 }
 
-test("steps share a short TMPDIR, which is removed after the job, after a command and after a Retry", async () => {
-  const create = 'test -z "$(ls -A "$TMPDIR")"; echo secret > "$TMPDIR/token"; echo "tmp=$TMPDIR"';
-  const read = 'grep secret "$TMPDIR/token"';
-  await start("tmp", create, read, `test -e fixed; ${create}`, read);
+test("steps, a command and a Retry from the failed step share a short TMPDIR, which RUNNER_TEMP names too", async () => {
+  const create = 'test -z "$(ls -A "$TMPDIR")"; echo rows > "$RUNNER_TEMP/orders"; echo "tmp=$TMPDIR"';
+  const read = 'test "$TMPDIR" = "$RUNNER_TEMP"; grep rows "$TMPDIR/orders"';
+  await start("tmp", create, read, 'test -e "$TMPDIR/fixed"', read);
   const { status } = await cluster.workflowFinished("tmp");
   expect(status?.jobs?.job?.steps?.map(({ phase }) => phase)).toEqual(["Succeeded", "Succeeded", "Failed", "Skipped"]);
   const tmp = /tmp=(\/\S+)/.exec((await krt("workflow", "logs", "tmp")).out)?.[1] ?? expect.unreachable();
   expect(tmp.length).toBeLessThanOrEqual(75);
-  await eventually(() => existsSync(tmp)).toBe(false);
 
-  expect(await krt("workflow", "exec", "tmp", "--", "sh", "-ec", `${create}; touch fixed`)).toMatchObject({ code: 0 });
-  await eventually(() => existsSync(tmp)).toBe(false);
-
+  const fix = `${read}; touch "$TMPDIR/fixed"`;
+  expect(await krt("workflow", "exec", "tmp", "--", "sh", "-ec", fix)).toMatchObject({ code: 0 });
   expect(await krt("workflow", "retry", "tmp", "--from-failed-step")).toMatchObject({ code: 0 });
   expect(await phaseOf("tmp")).toBe("Succeeded");
+
+  await cluster.client.of(workflowRuns).delete({ name: "tmp", namespace });
   await eventually(() => existsSync(tmp)).toBe(false);
 });
 
@@ -71,6 +71,7 @@ test("a step can remove TMPDIR, or replace it with a file or a link", async () =
   await start("replace", remove, `${remove}; touch "$TMPDIR"`, link, link);
   expect(await phaseOf("replace")).toBe("Succeeded");
   const tmp = /tmp=(\/\S+)/.exec((await krt("workflow", "logs", "replace")).out)?.[1] ?? expect.unreachable();
+  await cluster.client.of(workflowRuns).delete({ name: "replace", namespace });
   await eventually(() => existsSync(tmp)).toBe(false);
   expect(await readdir(target)).toEqual(["kept"]);
 });

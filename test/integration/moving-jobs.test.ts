@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
@@ -27,13 +28,16 @@ test("jobs continue with their files, paths and masks when their Pod is deleted,
   const prepare = [
     'mkdir bin; printf "#!/bin/sh\\ncat $PWD/log\\n" > bin/tool; chmod +x bin/tool; ln -s "$PWD/log" ~/link',
     'echo "$PWD/bin" >> "$GITHUB_PATH"; echo "LOG=$PWD/log" >> "$GITHUB_ENV"; echo "log=$PWD/log" >> "$GITHUB_OUTPUT"',
-    'echo "::add-mask::hunter2hunter2"; echo kept > "$TMPDIR/file"',
+    'echo "::add-mask::hunter2hunter2"; echo kept > "$TMPDIR/file"; echo "KEPT=$TMPDIR/file" >> "$GITHUB_ENV"',
   ].join("\n");
   const check = 'echo hunter2hunter2 $(tool) $(cat ~/link "$LOG" "${{ steps.prepare.outputs.log }}")';
   const jobs = (first: string, last: string) => ({
     build: { "runs-on": "bash", steps: [{ id: "prepare", run: first }, wait, { id: "check", run: last }] },
   });
-  await cluster.create(workflowRuns, workflowRun("native", jobs(prepare, `${check}; rmdir "$TMPDIR"`)));
+  await cluster.create(
+    workflowRuns,
+    workflowRun("native", jobs(prepare, `${check} $(cat "$RUNNER_TEMP/file" "$KEPT")`)),
+  );
   const stop = `${cluster.directory}/stop`;
   const serve = `(until [ -e ${stop} ]; do sleep 0.1; done; touch last) > /dev/null 2>&1 &`;
   await cluster.create(workflowRuns, workflowRun("server", jobs(serve, "test -e last")));
@@ -57,7 +61,7 @@ test("jobs continue with their files, paths and masks when their Pod is deleted,
   await writeFile(signal, "");
 
   for (const [name, output] of Object.entries({
-    native: "*** once once once once",
+    native: "*** once once once once kept kept",
     [github]: "*** once once once once kept",
   })) {
     const { status } = await cluster.workflowFinished(name);
@@ -74,7 +78,10 @@ test("jobs continue with their files, paths and masks when their Pod is deleted,
 test("a command restores a failed job on a Pod of the job's size, where a Retry finds its changes", async () => {
   const autoscaling = { maxReplicas: 4, maxResources: { cpu: 4 } };
   const runtime = await cluster.create(runtimes, bashRuntime({ saveWorkspaces: true, autoscaling }, "sized"));
-  const steps = [{ run: "echo once >> log" }, { run: "test -e fixed && echo once | cmp - log" }];
+  const steps = [
+    { run: 'echo once >> log; cp log "$TMPDIR"; echo "COPY=$TMPDIR/log" >> "$KRUNTIME_ENV"' },
+    { run: 'test -e fixed && echo once | cmp - log && cmp log "$COPY"' },
+  ];
   const job = { "runs-on": "sized", resources: { requests: { cpu: 2 } }, steps };
   await cluster.create(workflowRuns, workflowRun("failing", { build: job }));
   expect((await cluster.workflowFinished("failing")).status?.phase).toBe("Failed");
@@ -136,3 +143,35 @@ test("a step that outlasts a drain is not repeated without its server, but its c
     message: expect.stringContaining("background process"),
   });
 });
+
+test.each([
+  [{}, true],
+  [{ [annotations.unsavedTmp]: "true" }, false],
+])(
+  "a workspace with the annotations %j saves its TMPDIR: %s, and never the files next to it",
+  async (marks, isSaved) => {
+    const name = `tmp-${isSaved}`;
+    await cluster.create(persistentWorkspaces, {
+      metadata: { name, namespace, annotations: marks },
+      spec: { runtime: "bash" },
+    });
+    const runIn = async (workspace: string, script: string) => {
+      await cluster.create(
+        runs,
+        bashRun(workspace, script, { workspace: { name: workspace }, mode: { task: { shared: {} } } }),
+      );
+      return (await cluster.finished(workspace)).status;
+    };
+
+    expect(await runIn(name, 'touch "$TMPDIR/token" "$TMPDIR/../service"')).toMatchObject({ phase: "Succeeded" });
+    await cluster.client.of(persistentWorkspaces).patch({ name, namespace }, { spec: { save: true } });
+    await cluster.until(persistentWorkspaces, name, ({ status }) => status?.save?.archive !== undefined);
+    expect(await krt("workspace", "restore", name, `${name}-copy`)).toMatchObject({ code: 0 });
+
+    const status = await runIn(
+      `${name}-copy`,
+      'echo "files=$(find "$TMPDIR/.." ~/.. -name token -o -name service | wc -l)" >> "$KRUNTIME_OUTPUTS"',
+    );
+    expect(status?.outputs).toEqual({ files: isSaved ? "1" : "0" });
+  },
+);

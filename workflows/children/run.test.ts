@@ -216,6 +216,15 @@ test("each attempt and collision has a distinct name that is stable across passe
   expect(built(input).metadata.name).toBe(names[0]);
 });
 
+test.each([
+  [{ rulesVersion: 2 }, undefined],
+  [{}, { "kruntimes.io/unsaved-tmp": "true" }],
+])("only a run from before 0.7.0 keeps its TMPDIR out of the store: %j", (version, expected) => {
+  const started = { ...owner, status: { phase: "Running" as const, startTime: "2026-01-01T00:00:00Z", ...version } };
+  const workspace = childWorkspace({ owner: started, job: { id: "x", runsOn: "bash" }, jobAttempt: 1 });
+  expect(workspace.metadata.annotations).toEqual(expected);
+});
+
 test("the workspace of a job belongs to the WorkflowRun and has no TTL", () => {
   const job = planOf("x");
   const workspace = childWorkspace({ owner, job: { id: job.id, runsOn: runsOnOf(job) }, jobAttempt: 3 });

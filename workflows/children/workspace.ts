@@ -1,9 +1,10 @@
 import type { PersistentWorkspace, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { apiVersion, workspaceFinalizer } from "#api/labels.ts";
+import { annotations, apiVersion, workspaceFinalizer } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { jobWorkspaceName } from "#api/names.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
+import { hasFirstRules, rulesVersionOf } from "#api/workflows/rules-version.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { noFailedJobBudget } from "#api/workspaces/save.ts";
 import type { WorkspaceFacts } from "#machines/workflow-action/partial-jobs.ts";
@@ -38,6 +39,9 @@ export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorksp
     kind: persistentWorkspaces.kind,
     metadata: {
       ...childMeta(name, "workflow-workspace", ownership),
+      ...(hasFirstRules({ rulesVersion: rulesVersionOf(owner) }) && {
+        annotations: { [annotations.unsavedTmp]: "true" },
+      }),
       finalizers: [workspaceFinalizer],
     },
     spec: {

@@ -11,7 +11,7 @@ metadata:
     kruntimes.io/confinement: BestEffort
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
-    kruntimes.io/agent-version: "10"
+    kruntimes.io/agent-version: "11"
     kruntimes.io/capacity: '{"gpu":1,"runs":4}'
 spec:
   containers:

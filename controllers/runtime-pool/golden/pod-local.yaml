@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/managed-by: kruntimes
     kruntimes.io/confinement: BestEffort
   annotations:
-    kruntimes.io/agent-version: "10"
+    kruntimes.io/agent-version: "11"
     kruntimes.io/capacity: '{"runs":2}'
 spec:
   containers:

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
+import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import type { Filter } from "../framework.ts";
 import { makeView, makeWorkload, makeWorkspace, requires } from "../testing/builders.ts";
 import { FakeClusterState } from "../testing/fake-cluster-state.ts";
@@ -39,7 +40,13 @@ const team = (value: string) => ({ labels: { team: value } });
 /** Builds Pod `p` with the given mounts, for a Runtime that lists the given objects. */
 const mounting = (has: readonly string[], lists: readonly string[]) => {
   const cluster = new FakeClusterState({ ...makeView("p"), references: has });
-  cluster.bash = { uid: "uid-bash", deleting: false, capacity: { runs: 2 }, references: lists };
+  cluster.bash = {
+    uid: "uid-bash",
+    deleting: false,
+    capacity: { runs: 2 },
+    references: lists,
+    agentVersion: currentAgentVersion,
+  };
   return cluster;
 };
 

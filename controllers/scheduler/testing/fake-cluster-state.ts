@@ -1,4 +1,5 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
 import type { ClusterState, DecisionContext, RuntimeView } from "../decision-context.ts";
 import { gatherContext } from "../decision-context.ts";
 import { Ledger } from "../ledger.ts";
@@ -16,6 +17,7 @@ export class FakeClusterState implements ClusterState {
     deleting: false,
     capacity: { runs: 2 },
     references: [],
+    agentVersion: currentAgentVersion,
   };
 
   /** @param pods views, or the names of Pods with two slots */

@@ -14,7 +14,8 @@ import type { JobContext } from "../job/context.ts";
  * @param newIds the artifacts that must not replace an earlier upload
  */
 export function whyNameTaken(context: JobContext, run: Run, newIds: readonly string[] = []): string | undefined {
-  if (newIds.length === 0 || hasFirstRules({ rulesVersion: rulesVersionOf(context.run) })) return undefined;
+  if (newIds.length === 0 || hasFirstRules({ rulesVersion: rulesVersionOf(context.root ?? context.run) }))
+    return undefined;
 
   const names = (run.status?.artifactRefs ?? []).map(({ name }) => name);
   const newNames = new Set(names.filter((name) => newIds.includes(artifactId(name))));

@@ -155,8 +155,10 @@ async function prepareShared(
 
   if (pendingRestore(workspace)) throw new WorkspaceLostError(`the files of workspace ${name} have not been restored`);
 
-  await workspaces.prepare(workspace, (used) => prepareWorkspace(deps.files, layout, { uid, used }));
-  if (sharesIn(run) !== undefined) await prepareSharedTmp(deps.files, layout);
+  await workspaces.prepare(workspace, async (used) => {
+    await prepareWorkspace(deps.files, layout, { uid, used });
+    if (sharesIn(run) !== undefined) await prepareSharedTmp(deps.files, layout);
+  });
 }
 
 async function findWorkspace(

@@ -23,15 +23,12 @@ export async function endBackground({ executor }: AgentDeps, name: string): Prom
 }
 
 /**
- * Creates a queue of workspace names, which stops the background processes of finished workspaces, and then removes
- * their TMPDIR and releases their packages.
+ * Creates a queue of workspace names, which stops the background processes of finished workspaces, and then releases
+ * their packages.
  */
 export function createBackgroundCleaner(
   deps: AgentDeps,
-  workspaces: {
-    get(name: string): PersistentWorkspace | undefined;
-    removeTmp(workspace: PersistentWorkspace): Promise<void>;
-  },
+  workspaces: { get(name: string): PersistentWorkspace | undefined },
   releasePackages: (name: string) => Promise<void>,
 ): Controller {
   const { client, clock, random, logger, self } = deps;
@@ -45,7 +42,6 @@ export function createBackgroundCleaner(
     if (workspace === undefined || workspace.metadata.deletionTimestamp) return done;
 
     await releasePackages(name);
-    await workspaces.removeTmp(workspace);
     return done;
   }
 

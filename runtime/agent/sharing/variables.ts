@@ -65,7 +65,14 @@ export async function sharedVariables(
   const withPrefix = (prefix: string) =>
     Object.fromEntries(Object.entries(combinedEnv).map(([name, value]) => [prefix + name, value]));
   return {
-    env: { CI: "true", GITHUB_OUTPUT: outputs, ...withPrefix("GITHUB_"), ...env, ...passedEnv },
+    env: {
+      CI: "true",
+      RUNNER_TEMP: workspace.sharedTmp,
+      GITHUB_OUTPUT: outputs,
+      ...withPrefix("GITHUB_"),
+      ...env,
+      ...passedEnv,
+    },
     platformEnv: { ...withPrefix("KRUNTIME_"), TMPDIR },
     pathPrefix: directories.entries
       .map(({ value }) => value)

@@ -188,9 +188,9 @@ export class DiskReporter {
     const known = this.#sizes.get(metadata.uid);
     if (known !== undefined && known.lastUsedTime === lastUsedTime) return known;
 
-    const { directory, reserved } = workspaceLayout(files.root, metadata.name);
+    const { directory, reserved, tmp } = workspaceLayout(files.root, metadata.name);
     let bytes = 0;
-    for (const path of [directory, reserved]) bytes += (await diskUsage?.(path)) ?? 0;
+    for (const path of [directory, reserved, tmp]) bytes += (await diskUsage?.(path)) ?? 0;
     const measurement = { bytes, lastUsedTime };
     if (this.#view.get(metadata.name)?.metadata.uid === metadata.uid) this.#sizes.set(metadata.uid, measurement);
     return measurement;

@@ -162,8 +162,8 @@ export class LastSaves {
       // Only a save that waits needs an estimate, and a measurement would slow the others down.
       if (this.#runners.size === 0 && !this.#transfers.waitsForProcesses(name)) continue;
 
-      const { directory, reserved } = workspaceLayout(files.root, name);
-      this.#sizes.set(name, await this.#sizeOf([directory, reserved]));
+      const { directory, reserved, sharedTmp } = workspaceLayout(files.root, name);
+      this.#sizes.set(name, await this.#sizeOf([directory, reserved, sharedTmp]));
     }
 
     for (const session of this.#movingSessions()) {

@@ -1,9 +1,10 @@
 /** Copies the files of a workspace to and from the artifact store. */
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { annotations } from "#api/labels.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { NoDiskSpaceError } from "#files/space.ts";
-import { prepareWorkspace, removeWorkspace, restoreWorkspace } from "#files/workspaces.ts";
+import { includeSharedTmp, prepareWorkspace, removeWorkspace, restoreWorkspace } from "#files/workspaces.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { loadWorkspace, storeWorkspace, workspaceFiles } from "#runtime/snapshots/transfer.ts";
 import { ArtifactMissingError, type CacheStore, StoreUnavailableError } from "#stores/port.ts";
@@ -55,7 +56,12 @@ export async function saveFiles(
 
   const layout = workspaceLayout(files.root, name);
   // This fails if the files are missing, which must not result in an empty archive.
-  await workspaces.prepare(workspace, (used) => prepareWorkspace(files, layout, { uid, used }));
+  await workspaces.prepare(workspace, async (used) => {
+    await prepareWorkspace(files, layout, { uid, used });
+    // After a cancellation, a Run may already be using its TMPDIR.
+    signal.throwIfAborted();
+    if (workspace.metadata.annotations?.[annotations.unsavedTmp] !== "true") await includeSharedTmp(files, layout);
+  });
   // The next Pod has the same packages, so they are saved only if the job has changed them.
   await context.pools.environments.release(layout.reserved);
 

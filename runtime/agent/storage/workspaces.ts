@@ -4,11 +4,9 @@ import { workspaceFinalizer } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import { awaitsJobEnd } from "#api/workspaces/job-end.ts";
 import { holdsRuns } from "#api/workspaces/save.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { writeBinding } from "#files/orphaned-workspaces.ts";
-import { isFilesError } from "#files/port.ts";
 import { removeWorkspace, type WorkspaceOwner } from "#files/workspaces.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isNotFound } from "#kube/transport.ts";
@@ -93,31 +91,6 @@ export class Workspaces {
       if (!this.#used.has(uid)) await this.#recordBinding(workspace);
 
       this.#used.add(uid);
-    });
-  }
-
-  /**
-   * Removes the shared TMPDIR of a workspace whose users have finished. Call this again when a Run of the workspace
-   * ends.
-   */
-  async removeTmp({ metadata, status }: PersistentWorkspace): Promise<void> {
-    const { client, files, self } = this.#deps;
-    if (status?.boundPodUID !== self.podUid) return;
-
-    const { tmp, sharedTmp } = workspaceLayout(files.root, metadata.name);
-    await this.#withLock(metadata.uid, async () => {
-      if (this.#view.isReferenced(metadata.name)) return;
-
-      try {
-        await files.removeDirectory(sharedTmp);
-        await files.removeDirectory(tmp);
-      } catch (error) {
-        if (!isFilesError(error)) throw error;
-
-        // The cache may not show yet that the workspace is in use again, and that these files are new.
-        const live = await ignoreNotFound(client.of(persistentWorkspaces).get(metadata));
-        if (live?.metadata.uid === metadata.uid && !awaitsJobEnd(live)) await files.remove(tmp);
-      }
     });
   }
 

@@ -307,7 +307,7 @@ spec:
                                   minLength: 1
                                   maxLength: 4096
                                 shared:
-                                  description: Shares environment variables, `$TMPDIR` and masked values with the other Runs in the workspace that set this field. When a Run is retried, the variables are reset to their values before its first attempt. The background processes and temporary files of these Runs remain until you set a TTL on the workspace or delete the workspace.
+                                  description: Shares environment variables, `$TMPDIR` and masked values with the other Runs in the workspace that set this field. When a Run is retried, the variables are reset to their values before its first attempt. The temporary files are saved and deleted with the workspace. The background processes of these Runs remain until you set a TTL on the workspace or delete the workspace.
                                   type: object
                                   properties:
                                     ownEnv:

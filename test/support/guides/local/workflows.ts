@@ -107,6 +107,12 @@ export const workflows: readonly BlockTest[] = [
   },
   {
     page: "docs/concepts/github-actions.md",
+    contains: "--allow-environment",
+    script: (block) => githubProject + block,
+    output: "...Succeeded...",
+  },
+  {
+    page: "docs/concepts/github-actions.md",
     contains: "--event-file tag.json",
     script: (block) => githubProject + block,
     output: "...Succeeded...",

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { servicePrefix } from "#api/runtimes/pod-layout.ts";
 import { requestedUser } from "#api/workspaces/service-users.ts";
@@ -117,8 +117,9 @@ async function startService(job: Job, service: Service, placement: Placement, si
   const { path, hostPorts, locks } = placement;
   const health = service.health && scriptOf(service.health, "sh");
   const [port = ""] = hostPorts;
-  // The Run's TMPDIR is short enough for sockets, and is not saved with the job.
-  const directory = mkdtempSync(`${job.inherited.TMPDIR ?? job.directories.job}/service-`);
+  // The parent of the job's TMPDIR is short enough for sockets, and is not saved with the job.
+  const { TMPDIR } = job.inherited;
+  const directory = mkdtempSync(`${TMPDIR === undefined ? job.directories.job : dirname(TMPDIR)}/service-`);
   const env = {
     ...job.inherited,
     ...service.env,

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { GithubStep } from "../../../step-runner/protocol.ts";
+import { artifactId } from "../../artifact-names.ts";
 import { type TestJob, type TestRun, testJob, writeFiles } from "../testing/job.ts";
 
 const composite = (steps: readonly GithubStep[], rest: object = {}) =>
@@ -80,8 +81,17 @@ describe("composite actions", () => {
     await job.step({ uses: "./a" });
     await job.step({ if: "false", run: "true" });
     expect(readdirSync(job.artifacts)).toEqual([]);
-    await job.complete();
+    expect((await job.complete()).result.newArtifacts).toEqual([artifactId("logs")]);
     expect(readdirSync(`${job.artifacts}/logs`)).toEqual(["action.yml"]);
+  });
+
+  test("an upload with overwrite is not reported as a new artifact", async () => {
+    const job = testJob({ files: { file: "" } });
+    const { code, result } = await job.step({
+      uses: "actions/upload-artifact@v4",
+      with: { path: "file", overwrite: true },
+    });
+    expect([code, readdirSync(job.artifacts), result.newArtifacts]).toEqual([0, ["artifact"], undefined]);
   });
 
   test("timeout-minutes limits the whole action", async () => {
