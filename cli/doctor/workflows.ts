@@ -1,8 +1,9 @@
 /** Compiles the stored definitions in krt, so that a new krt shows what an upgrade of the cluster would reject. */
+
+import { formatFieldError } from "#api/kubernetes/field-error.ts";
 import { type KubeObject, keyOf, objectKey } from "#api/meta.ts";
 import { actions, workflows } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
-import { formatErrors } from "#workflows/compile/field-error.ts";
 import { type Compiled, compileAction, compileWorkflow } from "#workflows/compile/workflow.ts";
 import type { CompileOptions } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
@@ -33,7 +34,9 @@ export const storedWorkflows: Check = async (context) => {
   function rejection(kind: string, key: string, compiled: Compiled<unknown>): Finding[] {
     if (compiled.ok) return [];
 
-    const text = `kruntimes ${version} rejects ${kind} ${key}: ${formatErrors(compiled.errors).replaceAll("\n", " ")}`;
+    // A finding is one line, so it omits the excerpt of a script that can follow an error.
+    const errors = compiled.errors.map((error) => formatFieldError(error).split("\n")[0]);
+    const text = `kruntimes ${version} rejects ${kind} ${key}: ${errors.join(" ")}`;
     return [failure(text, `Fix the ${kind} and deploy it again.`)];
   }
 
