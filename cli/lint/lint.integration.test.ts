@@ -283,10 +283,23 @@ test.each(["my ci.yaml", "C:\\My Files\\ci.yaml", "a:1:2: b.yaml", "größe 🙂
   },
 );
 
-test("a Python condition on a string gets a warning that shows the right form", async () => {
+test("a Boolean in Python gets an error that shows the right form", async () => {
   const step = 'shell: python, run: "if ${{ run.attempt > 1 }}: pass"';
   const { code, out } = await lint({ "ci.yaml": joined(runtime, workflow.replace("run: make", step)) });
-  expect([code, out]).toEqual([0, expect.stringContaining('write ${{ run.attempt > 1 }} == "true"')]);
+  expect([code, out]).toEqual([2, expect.stringContaining('write ${{ run.attempt > 1 }} == "true"')]);
+});
+
+test.each([
+  ["Workflow", "{jobs: {a: {runs-on: bash, env: {OUT: $HOME/out}, steps: [{run: make}]}}}", "spec.jobs.a.env.OUT"],
+  ["Action", "{env: {OUT: $HOME/out}, steps: [{run: make}]}", "spec.env.OUT"],
+  [
+    "Workflow",
+    "{jobs: {a: {runs-on: bash, strategy: {max-parallel: 1, matrix: {z: [1, 2], a: [1, 2]}}, steps: [{run: make}]}}}",
+    "spec.jobs.a.strategy.matrix",
+  ],
+])("%s %s gets a warning about %s", async (kind, spec, path) => {
+  const { code, out } = await lint({ "ci.yaml": `${header}\nkind: ${kind}\nmetadata: {name: ci}\nspec: ${spec}\n` });
+  expect([code, out]).toEqual([0, expect.stringContaining(`warning: ${kind} ci: ${path}: `)]);
 });
 
 test.each([

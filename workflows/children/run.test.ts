@@ -299,6 +299,15 @@ test("a shell that differs from the Runtime's is named in the first line", () =>
   expect(source(undefined)).toBe("#!/usr/bin/env python3\nprint(1)");
 });
 
+test.each([
+  [{}, "set -eo pipefail; a | b"],
+  [{ hasFirstRules: true }, "set -e; a | b"],
+  [{ hasFirstRules: true, shell: "bash" }, "set -eo pipefail; a | b"],
+] as const)("a script with %j becomes %j", (settings, source) => {
+  const work = { kind: "run", run: { text: "a | b", expressions: [] }, ...settings } as const;
+  expect(built(stepWith({ work }, inputOf("x"))).spec.source?.inline).toBe(source);
+});
+
 test("step variables coexist with expression variables, which use other names", () => {
   const env = { KRT_EXPR_1: "mine", GREETING: "hi" };
   const run = built(inputOf("echo ${{ needs.build.outputs.tag }}", {}, { env }));

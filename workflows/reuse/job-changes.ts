@@ -3,9 +3,11 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { type ExecRecord, recordedExecs } from "#api/workflows/exec-records.ts";
 import { outdatedJobs } from "#api/workflows/reuse.ts";
-import { jsonEqual } from "#util/json.ts";
+import { rulesVersionOf } from "#api/workflows/rules-version.ts";
+import { jsonEqual, propertiesOf } from "#util/json.ts";
 import { matrixUsesInputs, usesInputs, usesRunValue, usesStrategy } from "../inputs/input-use.ts";
 import type { InputValue } from "../inputs/inputs.ts";
+import { withSortedKeys } from "../matrix/order.ts";
 import type { JobPlan, WorkflowPlan } from "../plan.ts";
 import { neverRan } from "../retry/retry-set.ts";
 import { calledPlans, withCalledJobs } from "../templates/called-plans.ts";
@@ -61,7 +63,11 @@ export function changesOf(job: JobPlan, pair: RunPair, files: readonly Change[])
 /** Whether a job can have other instances than before. */
 export function hasEditedMatrix(job: JobPlan, pair: RunPair): boolean {
   const [before, after] = [pair.earlier, pair.current].map(({ definition }) => writtenMatrix(definition, job.id));
-  return !jsonEqual(before, after) || matrixUsesInputs(job, new Set(changedInputs(pair)));
+  // On the local cluster, a run that started before 0.7.0 had its instances in the order of the file.
+  const { matrix } = propertiesOf(before);
+  const hadOtherOrder =
+    rulesVersionOf(pair.earlier.run) === 1 && JSON.stringify(matrix) !== JSON.stringify(withSortedKeys(matrix));
+  return hadOtherOrder || !jsonEqual(before, after) || matrixUsesInputs(job, new Set(changedInputs(pair)));
 }
 
 const changed = (subject: string): Change => ({ subject, message: `${subject} has changed` });

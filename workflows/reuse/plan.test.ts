@@ -679,6 +679,23 @@ test("a long list of changes ends with a note that it is incomplete", () => {
   });
 });
 
+test("a matrix that had the order of its file runs the instances whose index has changed", () => {
+  const combinations = [
+    [1, 1],
+    [1, 2],
+    [2, 1],
+    [2, 2],
+  ].map(([z, a]) => ({ z, a }));
+  const instances = combinations.map((matrix, index) => [`train.${index}`, { ...succeeded, matrix }]);
+  const strategy = { matrix: { z: [1, 2], a: [1, 2] } };
+  const { train } = plan({
+    both: { train: job("echo ${{ strategy.job-index }}", { strategy }) },
+    before: { status: { startTime: "2027-01-01T00:00:00Z" } },
+    results: { train: { ...succeeded, instances: 4 }, ...Object.fromEntries(instances) },
+  }) as Record<string, string>;
+  expect(train).toMatch(/2 of (its )?4/);
+});
+
 test("a matrix runs only its failed and new instances", () => {
   const matrix = (...n: number[]) => ({ train: job("python train.py", { strategy: { matrix: { n } } }) });
   const results = (second: JobStatus) => ({

@@ -63,7 +63,7 @@ const examples: Record<string, readonly RegExp[]> = {
   "job-resources": [/Training with 512Mi$/m, /Training with 0\.7Gi$/m],
   "fan-out": [/^report\/say \| The sums are 20 and 25$/m, /^✔ fan-out-\w+ {2}Succeeded .* 3\/3 jobs$/m],
   release: [
-    /^test\.2\/check \| size 2, fast, on stable$/m,
+    /^test\.1\/check \| size 2, fast, on stable$/m,
     /^build\/approve Suspended WaitsForResume: Release 1\.4\.2\?$/m,
     /^report\/say \| build success, sum \d+$/m,
     /^report\/say \| published at nowhere$/m,
