@@ -17,6 +17,7 @@ import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/
  * - `sim items NAME ITEM...`: leaves an artifact with one item per line
  * - `sim env KEY TEXT`: sets a variable for the later steps of a job
  * - `sim file PATH TEXT`
+ * - `sim note TEXT`: writes {@link noteFile}
  * - `sim cannot-start`
  * - `sim serves 1500`: acts as the worker of a Bash function, which takes that many milliseconds to load
  *
@@ -31,9 +32,12 @@ export interface Script {
   readonly variables: Readonly<Record<string, string>>;
   /** Names of the artifacts that it leaves. */
   readonly artifacts: readonly string[];
-  /** The contents of files in the working directory, by relative path. */
+  /** The contents of files in the working directory, by relative path, and of {@link noteFile}. */
   readonly files: Readonly<Record<string, string>>;
 }
+
+/** A file that a step leaves in the temporary directory of its job. */
+export const noteFile = "$TMPDIR/note";
 
 export interface Attempt {
   readonly runUid: string;
@@ -106,6 +110,9 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
         break;
       case "file":
         files[first] = rest.join(" ");
+        break;
+      case "note":
+        files[noteFile] = args.join(" ");
         break;
       default:
         throw new Error(`no such command in the simulation: ${line}`);

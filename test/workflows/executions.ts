@@ -3,7 +3,7 @@ import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runUidOf } from "#stores/location.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
-import { describeExecution, describePackages } from "./facts.ts";
+import { describeExecution, describePackages, type FoundFiles } from "./facts.ts";
 
 /** Collects the executions that really happened. */
 export class ExecutionLog {
@@ -11,14 +11,14 @@ export class ExecutionLog {
   readonly #saw = new Map<string | undefined, string>();
   readonly #executions: string[] = [];
 
-  addScript({ metadata, spec }: Run, saw: string, code?: string): void {
+  addScript({ metadata, spec }: Run, saw: string, found?: FoundFiles): void {
     this.#saw.set(metadata.uid, saw);
     const downloads = (spec.artifactInputs ?? [])
       .filter(({ initial }) => !initial)
       .map(({ path, ref }) => `${path}=${this.#saw.get(runUidOf(ref))}`);
     if (spec.install) downloads.push(describePackages(spec.install));
 
-    this.#executions.push(describeExecution(saw, downloads, code));
+    this.#executions.push(describeExecution(saw, downloads, found));
   }
 
   addBuiltIn({ spec }: Run): void {

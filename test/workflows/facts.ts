@@ -36,12 +36,18 @@ export type Facts = ReadonlyMap<string, string>;
 /** The code in a generated source. */
 export const sourceFile = "code";
 
+export interface FoundFiles {
+  readonly code?: string | undefined;
+  readonly note?: string | undefined;
+}
+
 /**
  * @param saw the script's name, and the values that it read, separated by commas
- * @param code the content of {@link sourceFile} when the script started, if the file existed
+ * @param contents the files that existed when the script started: {@link sourceFile}, and a note in `$TMPDIR`
  */
-export function describeExecution(saw: string, downloads: readonly string[], code?: string): string {
-  const files = code === undefined ? downloads : [...downloads, `${sourceFile}=${code}`];
+export function describeExecution(saw: string, downloads: readonly string[], { code, note }: FoundFiles = {}): string {
+  const found = Object.entries({ [sourceFile]: code, note }).filter(([, content]) => content !== undefined);
+  const files = [...downloads, ...found.map(([name, content]) => `${name}=${content}`)];
   return [saw, ...files.toSorted().map((file) => `(${file})`)].join(",");
 }
 

@@ -58,10 +58,14 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
       if (run === undefined || run.spec.mode?.task?.chunk) return;
       if (run.spec.mode?.task?.cache) return log.addBuiltIn(run);
 
-      const add = (code?: string) => log.addScript(run, script.outputs.saw ?? "", code);
-      pod.files.readFile(`${request.workingDir}/${sourceFile}`, 1024).then(
-        (bytes) => add(Buffer.from(bytes).toString()),
-        () => add(),
+      const read = (path: string) =>
+        pod.files.readFile(path, 1024).then(
+          (bytes) => Buffer.from(bytes).toString(),
+          () => undefined,
+        );
+      const paths = [`${request.workingDir}/${sourceFile}`, `${request.platformEnv?.TMPDIR}/note`];
+      void Promise.all(paths.map(read)).then(([code, note]) =>
+        log.addScript(run, script.outputs.saw ?? "", { code, note }),
       );
     },
     change({ type, resource, object }) {

@@ -42,6 +42,7 @@ export function addSources(random: RandomStream, program: Program): void {
 
 function addEdits(owner: string, steps: readonly StepSpec[] = []): void {
   for (const step of steps) {
-    if (step.run !== undefined) step.run += `\nsim file ${sourceFile} edited-by-${owner}/${step.id}`;
+    if (step.run !== undefined)
+      step.run += `\nsim file ${sourceFile} edited-by-${owner}/${step.id}\nsim note ${step.id}`;
   }
 }

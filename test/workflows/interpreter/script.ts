@@ -1,6 +1,6 @@
 import { matchesGlob } from "node:path";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { readScript, type Script } from "#test/simulation/script.ts";
+import { noteFile, readScript, type Script } from "#test/simulation/script.ts";
 import { propertiesOf } from "#util/json.ts";
 import { describeExecution, sourceFile } from "../facts.ts";
 import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
@@ -33,7 +33,8 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     const { saw = "" } = outputs;
     if (step.id?.startsWith("post-")) applied.add("step: saves a cache");
 
-    executions.push(step.uses ? required(step.id) : describeExecution(saw, downloads, workspace.files[sourceFile]));
+    const found = { code: workspace.files[sourceFile], note: workspace.files[noteFile] };
+    executions.push(step.uses ? required(step.id) : describeExecution(saw, downloads, found));
     Object.assign(workspace.files, files);
     const { phase, causes } = yield* waitForExit(scope, step, program);
     yield time.latency();
