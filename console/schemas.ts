@@ -186,6 +186,11 @@ export const ActionRequest = Type.Object({
   ),
 });
 
+const overrides = {
+  ignoreCleanup: Type.Optional(Flag("Whether finished work is kept even after a cleanup step or job has run.")),
+  ignoreContinuation: Type.Optional(Flag("Whether the action applies even if a later run has continued the run.")),
+};
+
 export const PreviewRequest = Closed({
   retry: Type.Optional(
     Closed({
@@ -193,13 +198,14 @@ export const PreviewRequest = Closed({
       restartSuccessful: Type.Optional(Flag("Whether the selected jobs run again even if they succeeded.")),
       failedItems: Type.Optional(Flag("Whether batch jobs keep their successful items.")),
       fromFailedStep: Type.Optional(Flag("Whether jobs keep their finished steps.")),
-      ignoreCleanup: Type.Optional(Flag("Whether jobs keep those steps even after a cleanup step or job has run.")),
+      ...overrides,
     }),
   ),
   skip: Type.Optional(
     Closed({
       nodeFieldSelector: Type.String({ description: "Selects the jobs.", maxLength: 1024 }),
       outputParameters: Type.Optional(MapOf(Type.String(), { description: "The outputs of the skipped jobs." })),
+      ...overrides,
     }),
   ),
 });

@@ -158,7 +158,7 @@ spec:
                         type: string
                         maxLength: 8192
                     requests:
-                      description: The requests for approval that you have reviewed, each as `name=JOB/STEP,startTime=TIME`. If set, any other gate keeps waiting.
+                      description: The requests for approval that you have reviewed, each as `name=JOB/STEP,startTime=TIME`. If set, any other gate keeps waiting, so an empty list ends a suspension without approving anything.
                       type: array
                       maxItems: 1024
                       x-kubernetes-list-type: atomic
@@ -188,8 +188,6 @@ spec:
                   x-kubernetes-validations:
                     - rule: "!has(self.restartSuccessful) || !self.restartSuccessful || has(self.nodeFieldSelector)"
                       message: restartSuccessful requires nodeFieldSelector
-                    - rule: "!has(self.ignoreCleanup) || !self.ignoreCleanup || (has(self.fromFailedStep) && self.fromFailedStep)"
-                      message: ignoreCleanup requires fromFailedStep
                   properties:
                     nodeFieldSelector:
                       description: Field selector that matches jobs and steps, for example `name=deploy/approve`.
@@ -205,7 +203,10 @@ spec:
                       description: If true, a failed or stopped job keeps its workspace and its finished steps, and continues with the first step that did not succeed. The Retry fails if such a job would have to repeat a finished step. If no step ran before the failed step, the job can start in a new workspace instead.
                       type: boolean
                     ignoreCleanup:
-                      description: If true, `fromFailedStep` continues a job even if a cleanup step, or a cleanup job without `undoes`, has run after the failure. Set it only if the cleanup left the finished work in place. The files and variables of the cleanup steps remain. It does not apply to the steps of a GitHub job, including its post steps.
+                      description: If true, the Retry keeps finished work even if a cleanup job without `undoes` has run after it, or with `fromFailedStep`, a cleanup step. Set it only if the cleanup left that work in place. The files and variables of the cleanup steps remain. It does not apply to the steps of a GitHub job, including its post steps.
+                      type: boolean
+                    ignoreContinuation:
+                      description: If true, the action applies even if a later run has continued this run with `spec.reuse`. Jobs can then run a second time, with the old code.
                       type: boolean
                     inputs:
                       description: New values for inputs, by name. They apply to this attempt and to later attempts.
@@ -234,6 +235,12 @@ spec:
                       description: Human-readable explanation of why the jobs are skipped.
                       type: string
                       maxLength: 1024
+                    ignoreCleanup:
+                      description: If true, the Skip keeps finished work even if a cleanup job without `undoes` has run after it. Set it only if the cleanup left that work in place.
+                      type: boolean
+                    ignoreContinuation:
+                      description: If true, the action applies even if a later run has continued this run with `spec.reuse`. Jobs can then run a second time, with the old code.
+                      type: boolean
                 requester:
                   description: The authenticated user who created the WorkflowAction. The webhook sets this field, and it cannot be forged or changed. It is absent if the webhook was unavailable.
                   type: object

@@ -496,12 +496,12 @@ spec:
                                       type: boolean
                                       nullable: true
                                 duration:
-                                  description: Time after which the gate resumes automatically. A gate with `approvers` fails instead.
+                                  description: How long the gate waits. It then opens if it has only a `duration`, or if it has no `approvers` and its `outputs` have a default answer. Any other gate fails.
                                   type: string
                                   pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 message:
-                                  description: Message that explains what the gate is waiting for.
+                                  description: The question that the gate asks.
                                   type: string
                                   maxLength: 1024
                                 outputs:
@@ -730,7 +730,7 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     workflows:
-                      description: The specs of the GitHub workflows that were submitted with this run, by the names of their Workflows. The run uses them instead of the stored specs. `krt workflow run -f` sets this field.
+                      description: The specs of the GitHub workflows that were submitted with this run, by the names of their Workflows. The run uses them instead of the stored specs.
                       type: object
                       maxProperties: 101
                       x-kubernetes-preserve-unknown-fields: true
@@ -1180,6 +1180,9 @@ spec:
                     - Terminate
                 shutdownInherited:
                   description: True if only the calling run has requested the shutdown, for example because of `fail-fast`. A Stop, a Terminate or a replacement of this run removes the field, and no caller's `retry` then repeats the run.
+                  type: boolean
+                replaced:
+                  description: True if the run was stopped because it lost its place in its concurrency group.
                   type: boolean
                 observedSpecSuspend:
                   description: True once the controller has applied `spec.suspend`.

@@ -4,15 +4,12 @@ import { callerOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { continuationOf, continuedUid, hasEndedWithoutSuccess } from "#api/workflows/continuation.ts";
+import { continuationOf, continuedUid, hasEndedWithoutSuccess, maxLaterRuns } from "#api/workflows/continuation.ts";
 import { isGithubRun } from "#api/workflows/reuse-command.ts";
 import { parseTime } from "#util/time.ts";
 import { listArchived } from "./archive-client.ts";
 import { createSummaryClient, listAll } from "./client.ts";
 import type { Client } from "./resource.ts";
-
-/** A frequent schedule can have archived very many runs since an old failure. */
-const maxArchivedRuns = 500;
 
 /** Returns undefined for a run that has no work left. The result is only a hint, so a list that fails counts as empty. */
 export async function findContinuation(run: WorkflowRun, client: Client): Promise<WorkflowRun | undefined> {
@@ -26,7 +23,7 @@ export async function findContinuation(run: WorkflowRun, client: Client): Promis
 
   const since = new Date(parseTime(creationTimestamp) ?? 0);
   const fieldSelector = archiveSelector({ workflow: run.spec.workflowRef?.name, since });
-  const archived = await listArchived(client, { namespace, fieldSelector, limit: maxArchivedRuns }).catch(noRuns);
+  const archived = await listArchived(client, { namespace, fieldSelector, limit: maxLaterRuns }).catch(noRuns);
 
   const byUid = new Map([...archived.items, ...live.items].map((each) => [each.metadata.uid, each]));
   const byContinuedUid = Map.groupBy(byUid.values(), continuedUid);

@@ -99,6 +99,6 @@ test.each(["Workflow", "WorkflowRun"] as const)("the gates of a %s are checked",
     return JSON.stringify(await review(request, { lookups: found, controller: "c" }));
   };
 
-  expect(await apply({})).toMatch(/admitted.*steps.ask.outcome == 'success'/);
+  expect(await apply({})).toMatch(/invalid.*steps.ask.outcome == 'success'/);
   expect(await apply({ approvers: null })).toMatch(/invalid.*this key is empty/);
 });

@@ -35,7 +35,6 @@ jobs:
       max-parallel: 2
       fail-fast: false
       matrix: {on: [bash, py], n: [1, 2], exclude: [{on: py, n: 2}], include: [{on: bash, extra: true}]}
-    continue-on-error: \${{ matrix.n == 2 }}
     env: {WHO: '\${{ matrix.on }}-\${{ matrix.n }}'}
     steps:
       - {name: lint, uses: lint, with: {level: high}}
@@ -46,11 +45,12 @@ jobs:
   each:
     needs: [list]
     runs-on: bash
+    continue-on-error: \${{ matrix.item.optional }}
     strategy: {matrix: {item: '\${{ fromJSON(needs.list.outputs.all) }}'}}
     steps: [{name: s, run: 'echo \${{ matrix.item.name }} \${{ strategy.job-index }}'}]
   ship:
     needs: [test, each]
-    if: success() || needs.each.result == 'failure'
+    if: success() || needs.each.result == 'failure' || needs.test.result == 'failure'
     uses: publish
     with: {tag: 'v\${{ inputs.version }}', dry: true}
 `;

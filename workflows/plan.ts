@@ -73,7 +73,9 @@ export interface GateOutput {
 export interface GateWork {
   readonly kind: "gate";
   readonly approvers?: Approvers;
-  /** Milliseconds after which the gate resumes, or fails if it has approvers. If absent, it waits indefinitely. */
+  /** The gate has only a duration, so it asks no question. */
+  readonly isPause: boolean;
+  /** Milliseconds after which the gate opens or fails. If absent, it waits indefinitely. */
   readonly durationMs?: number;
   readonly message?: Template;
   readonly outputs: ReadonlyMap<string, GateOutput>;
@@ -222,8 +224,6 @@ export interface JobPlan {
   readonly needs: readonly string[];
   /** All jobs that it waits for, directly or indirectly. failure() in its `if` checks these jobs. */
   readonly ancestors: readonly string[];
-  /** The ancestors that contain a gate, at any depth. Absent if there is none, as in every GitHub file. */
-  readonly gatedAncestors?: readonly GatedJob[];
   /** The ancestors whose work it reverses. Absent if the author has not specified them. */
   readonly undoes?: readonly string[];
   /** Defaults to success(). */
@@ -246,11 +246,6 @@ export interface JobPlan {
   readonly work: StepsWork | WorkflowWork | BatchWork;
   /** The keys of a GitHub job that are evaluated when the job or its steps run. */
   readonly github?: JobForm;
-}
-
-export interface GatedJob extends Pick<JobPlan, "id" | "ancestors"> {
-  /** The names of its steps that are gates. Absent if the gates are in a called Workflow. */
-  readonly gates?: readonly string[];
 }
 
 export type GithubPlan = Omit<WorkflowGithub, "workflow"> & { readonly workflow: WorkflowForm };

@@ -95,7 +95,7 @@ export const WorkflowRunGithub = Type.Object(
     workflows: Type.Optional(
       Opaque({
         description:
-          "The specs of the GitHub workflows that were submitted with this run, by the names of their Workflows. The run uses them instead of the stored specs. `krt workflow run -f` sets this field.",
+          "The specs of the GitHub workflows that were submitted with this run, by the names of their Workflows. The run uses them instead of the stored specs.",
         maxProperties: 101,
       }),
     ),

@@ -198,11 +198,11 @@ export const StepSpec = Type.Object(
         {
           approvers: Type.Optional(Approvers),
           duration: Type.Optional(
-            Duration("Time after which the gate resumes automatically. A gate with `approvers` fails instead."),
+            Duration(
+              "How long the gate waits. It then opens if it has only a `duration`, or if it has no `approvers` and its `outputs` have a default answer. Any other gate fails.",
+            ),
           ),
-          message: Type.Optional(
-            Type.String({ description: "Message that explains what the gate is waiting for.", maxLength: 1024 }),
-          ),
+          message: Type.Optional(Type.String({ description: "The question that the gate asks.", maxLength: 1024 })),
           outputs: Type.Optional(
             MapOf(
               Type.Object({

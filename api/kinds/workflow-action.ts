@@ -75,6 +75,14 @@ const Selector = () =>
 const OutputParameters = (description: string) =>
   Type.Optional(MapOf(Type.String({ maxLength: 8192 }), { description, maxProperties: 64 }));
 
+const IgnoreContinuation = () =>
+  Type.Optional(
+    Type.Boolean({
+      description:
+        "If true, the action applies even if a later run has continued this run with `spec.reuse`. Jobs can then run a second time, with the old code.",
+    }),
+  );
+
 export const WorkflowActionSpec = Type.Object(
   {
     workflowRef: Type.Object(
@@ -109,7 +117,7 @@ export const WorkflowActionSpec = Type.Object(
           requests: Type.Optional(
             AtomicList(Type.String({ maxLength: 256, pattern: patterns.gateAttempt }), {
               description:
-                "The requests for approval that you have reviewed, each as `name=JOB/STEP,startTime=TIME`. If set, any other gate keeps waiting.",
+                "The requests for approval that you have reviewed, each as `name=JOB/STEP,startTime=TIME`. If set, any other gate keeps waiting, so an empty list ends a suspension without approving anything.",
               maxItems: 1024,
             }),
           ),
@@ -170,9 +178,10 @@ export const WorkflowActionSpec = Type.Object(
           ignoreCleanup: Type.Optional(
             Type.Boolean({
               description:
-                "If true, `fromFailedStep` continues a job even if a cleanup step, or a cleanup job without `undoes`, has run after the failure. Set it only if the cleanup left the finished work in place. The files and variables of the cleanup steps remain. It does not apply to the steps of a GitHub job, including its post steps.",
+                "If true, the Retry keeps finished work even if a cleanup job without `undoes` has run after it, or with `fromFailedStep`, a cleanup step. Set it only if the cleanup left that work in place. The files and variables of the cleanup steps remain. It does not apply to the steps of a GitHub job, including its post steps.",
             }),
           ),
+          ignoreContinuation: IgnoreContinuation(),
           inputs: Type.Optional(
             Opaque({
               description: "New values for inputs, by name. They apply to this attempt and to later attempts.",
@@ -186,10 +195,6 @@ export const WorkflowActionSpec = Type.Object(
             {
               rule: "!has(self.restartSuccessful) || !self.restartSuccessful || has(self.nodeFieldSelector)",
               message: "restartSuccessful requires nodeFieldSelector",
-            },
-            {
-              rule: "!has(self.ignoreCleanup) || !self.ignoreCleanup || (has(self.fromFailedStep) && self.fromFailedStep)",
-              message: "ignoreCleanup requires fromFailedStep",
             },
           ],
         },
@@ -209,6 +214,13 @@ export const WorkflowActionSpec = Type.Object(
           message: Type.Optional(
             Type.String({ description: "Human-readable explanation of why the jobs are skipped.", maxLength: 1024 }),
           ),
+          ignoreCleanup: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, the Skip keeps finished work even if a cleanup job without `undoes` has run after it. Set it only if the cleanup left that work in place.",
+            }),
+          ),
+          ignoreContinuation: IgnoreContinuation(),
         },
         { description: "Parameters for the `Skip` action, which requires permission to create WorkflowRuns." },
       ),

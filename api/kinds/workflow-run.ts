@@ -212,8 +212,13 @@ export const StepStatus = Type.Object({
   gate: Type.Optional(
     Type.Object(
       {
-        deadline: Type.Optional(Time("Time at which the gate resumes automatically, or fails if it is restricted.")),
+        deadline: Type.Optional(Time("Time at which the gate opens, or fails if it is restricted or needs an answer.")),
         restricted: Type.Optional(Type.Boolean({ description: "True if the gate has `approvers`." })),
+        needsAnswer: Type.Optional(
+          Type.Boolean({
+            description: "True if the gate has a deadline, and asks a question that has no default answer.",
+          }),
+        ),
         approvedBy: verifiedUser("approved the gate"),
         rejectedBy: Type.Optional(
           Type.String({
@@ -571,6 +576,9 @@ export const WorkflowRunStatus = Type.Object(
         description:
           "True if only the calling run has requested the shutdown, for example because of `fail-fast`. A Stop, a Terminate or a replacement of this run removes the field, and no caller's `retry` then repeats the run.",
       }),
+    ),
+    replaced: Type.Optional(
+      Type.Boolean({ description: "True if the run was stopped because it lost its place in its concurrency group." }),
     ),
     observedSpecSuspend: Type.Optional(
       Type.Boolean({ description: "True once the controller has applied `spec.suspend`." }),

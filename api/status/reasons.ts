@@ -232,14 +232,14 @@ const workflow = {
   Terminated: ["The run was terminated.", "If this was not intended, run krt workflow retry NAME."],
   Suspended: [
     "The run is suspended. Running steps continue, but nothing new starts.",
-    "Resume the run with krt workflow resume NAME, or with a WorkflowAction. This also approves its waiting gates.",
+    "Resume the run with krt workflow resume NAME, and add --keep-gates if its waiting gates must not open.",
   ],
   Resumed: ["The run is no longer suspended.", "No action is needed."],
   WaitsForResume: [
     "A gate (approval step) is waiting to be resumed.",
     "Resume the gate with krt workflow resume or with a WorkflowAction.",
   ],
-  ApprovalTimedOut: ["No approver approved the gate before its deadline.", "Retry the run to ask for approval again."],
+  ApprovalTimedOut: ["Nobody approved the gate before its deadline.", "Retry the run to ask for approval again."],
   SubmitterUnknown: [
     "The gate excludes the users who submitted the run or changed its inputs, but one of them was not recorded.",
     "Check the webhook with krt doctor, and then start a new run.",
@@ -384,6 +384,14 @@ const action = {
   CannotContinueJob: [
     "A Retry with fromFailedStep includes a job that cannot continue from its failed step. Nothing was changed.",
     "To repeat all steps of the failed jobs, use krt workflow retry NAME.",
+  ],
+  WorkflowContinued: [
+    "A later run has continued the run, so a Retry or a Skip could repeat work with the old code. Nothing was changed.",
+    "Work with the later run instead. To use this run anyway, add --ignore-continuation.",
+  ],
+  CleanupHasRun: [
+    "A Retry or a Skip would keep work that a cleanup job without undoes may have reversed. Nothing was changed.",
+    "To repeat that work too, use krt workflow retry NAME --all-jobs. If the cleanup has reversed nothing, add --ignore-cleanup. To decide for later runs, set undoes on the cleanup job.",
   ],
   InvalidNodeFieldSelector: [
     "The selector is malformed or uses an unknown field.",

@@ -1,4 +1,4 @@
-/** Finds the later run that has taken over the work of a run, to warn anyone who is about to repeat that work. */
+/** Finds the later run that has taken over the work of a run, so that nobody repeats that work by accident. */
 
 import { listOf } from "#util/list-of.ts";
 import { parseTime } from "#util/time.ts";
@@ -6,6 +6,9 @@ import type { PlannedJob } from "../kinds/workflow-reuse.ts";
 import type { WorkflowRun } from "../kinds/workflow-run.ts";
 import { hasEnded } from "./phases.ts";
 import { isTrial } from "./trials.ts";
+
+/** Limits a search of the archive, because a frequent schedule can have archived very many runs since an old failure. */
+export const maxLaterRuns = 500;
 
 /** Returns the UID of the run that a run continues. A run that has ended without a plan has continued nothing. */
 export function continuedUid({ spec, status }: WorkflowRun): string | undefined {

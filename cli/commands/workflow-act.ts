@@ -1,4 +1,4 @@
-import { InvalidArgumentError, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { WorkflowActionParameters, WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
@@ -8,7 +8,6 @@ import { printable } from "#sdk/text.ts";
 import { ActionError, performAction } from "#sdk/workflows/action-request.ts";
 import { jobSelector, rerunParameters } from "#sdk/workflows/rerun.ts";
 import { withoutUndefined } from "#util/json.ts";
-import { splitContinuationNotice } from "#workflows/retry/change-notice.ts";
 import { actionError, admissionError } from "../cluster/action-errors.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { followWorkflowRun } from "../cluster/follow-on-demand.ts";
@@ -16,6 +15,7 @@ import { readEarlierWork, startLines } from "../cluster/follow-retry.ts";
 import type { EarlierWork } from "../cluster/follow-workflow.ts";
 import { forEachItem, forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
+import { plainResume } from "../cluster/plain-resume.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { Uploads } from "../manifests/plan.ts";
@@ -33,6 +33,9 @@ interface Flags extends ClusterFlags {
   readonly failedItems?: true;
   readonly fromFailedStep?: true;
   readonly ignoreCleanup?: true;
+  readonly ignoreContinuation?: true;
+  readonly keepGates?: true;
+  readonly openGates?: true;
   readonly job?: string;
   readonly allJobs?: true;
   readonly dryRun?: true;
@@ -48,7 +51,7 @@ interface Verb {
   readonly action: WorkflowActionVerb;
   readonly summary: string;
   readonly description: string;
-  readonly options: readonly ("nodes" | "outputs" | "comment" | "message" | "retry" | "skip")[];
+  readonly options: readonly ("nodes" | "gates" | "comment" | "message" | "retry" | "skip")[];
   /** Builds the action's parameters from these options. */
   readonly parameters: (flags: Flags) => WorkflowActionParameters | undefined;
   /** Whether --all and --selector include this run. */
@@ -70,12 +73,13 @@ const verbs: Readonly<Record<WorkflowActionVerb, Omit<Verb, "action">>> = {
   Resume: {
     summary: "resume WorkflowRuns or approve their gates",
     description:
-      "Resumes suspended WorkflowRuns and approves their waiting gates (approval steps). With --node-field-selector, only approves the selected gates.",
-    options: ["nodes", "outputs", "comment"],
+      "Resumes suspended WorkflowRuns, or approves their waiting gates (approval steps). If a suspended run also has waiting gates, choose --keep-gates or --open-gates. With --node-field-selector, only approves the selected gates.",
+    options: ["nodes", "gates", "comment"],
     parameters: resumeParameters,
     appliesTo: isUnfinished,
     examples: [
-      ["Resume a run and approve all of its waiting gates", "workflow resume ci-x7k2p"],
+      ["Resume a suspended run, or approve all waiting gates of a run", "workflow resume ci-x7k2p"],
+      ["End a suspension without approving anything", "workflow resume ci-x7k2p --keep-gates"],
       [
         "Approve one gate and set its output",
         "workflow resume ci-x7k2p --node-field-selector name=deploy/approve --set-output ok=yes",
@@ -146,13 +150,18 @@ Exit codes:
     3  the action was accepted, but was not processed within --timeout
     5  the WorkflowRun was not found, or permission was denied`;
 
-const dryRunOption = () => new Option("--dry-run", "only show which jobs would run again").conflicts("output");
+const gateChoice = (flag: string, description: string) => new Option(flag, description).conflicts("nodeFieldSelector");
 
-const followOption = () =>
-  new Option(
-    "--follow",
-    "show new progress and step output, and exit with the result of the run; interrupting krt stops the run",
-  ).conflicts(["dryRun", "output", "wait"]);
+/** Adds the options that a Retry and a Skip share. */
+function addAttemptOptions(command: Command): void {
+  const follow =
+    "show new progress and step output, and exit with the result of the run; interrupting krt stops the run";
+  command
+    .option("--ignore-cleanup", "keep finished work even if a cleanup step or job has run after it")
+    .option("--ignore-continuation", "continue even if a later run has reused this run")
+    .addOption(new Option("--dry-run", "only show which jobs would run again").conflicts("output"))
+    .addOption(new Option("--follow", follow).conflicts(["dryRun", "output", "wait"]));
+}
 
 /** `krt workflow suspend|resume|stop|terminate|retry|skip NAME...` */
 export const addWorkflowActions: AddCommand = (parent, env, end) => {
@@ -178,8 +187,10 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       );
     }
 
-    if (verb.options.includes("outputs")) {
+    if (verb.options.includes("gates")) {
       command.option("--set-output <name=value>", "set an output of the selected gates (repeatable)", pairs);
+      command.addOption(gateChoice("--keep-gates", "end the suspension, and approve nothing").conflicts("openGates"));
+      command.addOption(gateChoice("--open-gates", "end the suspension, and approve all waiting gates"));
     }
 
     if (verb.options.includes("retry")) {
@@ -191,7 +202,6 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       command.option("--all-jobs", "rerun all jobs, including those that succeeded");
       command.option("--restart-successful", "also rerun the selected jobs that succeeded");
       command.option("--from-failed-step", "continue each failed job from its failed step, with its existing files");
-      command.option("--ignore-cleanup", "with --from-failed-step, continue even if a cleanup step or job has run");
       command.option("--failed-items", "in batch jobs, run only the items that failed or did not finish");
       command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
       command.option(
@@ -199,7 +209,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
         "replace an artifact input with a local file or folder (repeatable)",
         pairs,
       );
-      command.addOption(dryRunOption()).addOption(followOption());
+      addAttemptOptions(command);
     }
 
     if (verb.options.includes("skip")) {
@@ -210,7 +220,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       );
       command.option("--set-output <name=value>", "set an output of the skipped job (repeatable)", pairs);
       command.option("--message <text>", "reason for skipping");
-      command.addOption(dryRunOption()).addOption(followOption());
+      addAttemptOptions(command);
     }
 
     if (verb.options.includes("comment")) command.option("--message <text>", "comment to keep in the run's history");
@@ -272,16 +282,20 @@ async function act(
   const { clock, random, interrupted: signal } = env;
   const uploads = flags.upload && (await (await import("../inputs/uploads.ts")).readUploads(flags.upload, env));
   const flagParameters = buildParameters(flags);
+  const isPlainResume = action === "Resume" && !(flags.nodeFieldSelector ?? flags.keepGates ?? flags.openGates);
+  async function parametersFor(name: string): Promise<WorkflowActionParameters | undefined> {
+    if (uploads) return { retry: await retryWithUploads(flagParameters?.retry, uploads, name, cluster) };
+    return isPlainResume ? plainResume(name, flagParameters, cluster) : flagParameters;
+  }
+
   const after: WorkflowRun[] = [];
   const followed = new Map<string, EarlierWork>();
   const code = await forEachName(workflowRuns, names, cluster, async (name) => {
     try {
-      const parameters = uploads
-        ? { retry: await retryWithUploads(flagParameters?.retry, uploads, name, cluster) }
-        : flagParameters;
+      const parameters = await parametersFor(name);
       if (flags.dryRun) {
         const { dryRunRetry } = await import("../cluster/retry-dry-run.ts");
-        const preview = warnOfContinuation(await dryRunRetry(name, parameters ?? {}, cluster), cluster);
+        const preview = await dryRunRetry(name, parameters ?? {}, cluster);
         env.out.write(`${printable(preview)}\n`);
         return undefined;
       }
@@ -294,7 +308,7 @@ async function act(
       if (earlier) followed.set(reopened, { ...earlier, actionMessage: done.action.status?.message });
       if (done.run !== undefined) after.push(done.run);
 
-      const message = warnOfContinuation(done.action.status?.message ?? "", cluster);
+      const message = done.action.status?.message ?? "";
       if (format === undefined) env.out.write(`${earlier ? startLines(message) : resultLine(done.action, message)}\n`);
       return undefined;
     } catch (error) {
@@ -323,13 +337,6 @@ async function retryWithUploads(
   return { ...retry, inputs: { ...retry?.inputs, ...(await uploads.send(spec, cluster)) } };
 }
 
-/** Prints the notice about a later run as a warning, and returns the rest of the message. */
-function warnOfContinuation(message: string, { env }: ClusterContext): string {
-  const { notice, rest } = splitContinuationNotice(message);
-  if (notice !== undefined) env.err.write(`Warning: ${printable(notice)}.\n`);
-  return rest;
-}
-
 function resultLine(
   { metadata, spec }: { metadata: { name: string }; spec: WorkflowActionSpec },
   message: string,
@@ -338,19 +345,23 @@ function resultLine(
   return `${printable(summary)} (WorkflowAction ${metadata.name})`;
 }
 
-function skipParameters({ job = "", setOutput: outputParameters, message }: Flags): WorkflowActionParameters {
-  return { skip: { nodeFieldSelector: jobSelector(job), ...withoutUndefined({ outputParameters, message }) } };
+function skipParameters(flags: Flags): WorkflowActionParameters {
+  const { job = "", setOutput: outputParameters, message, ignoreCleanup, ignoreContinuation } = flags;
+  const settings = withoutUndefined({ outputParameters, message, ignoreCleanup, ignoreContinuation });
+  return { skip: { nodeFieldSelector: jobSelector(job), ...settings } };
 }
 
-function resumeParameters({ nodeFieldSelector, setOutput, message }: Flags): WorkflowActionParameters | undefined {
+function resumeParameters(flags: Flags): WorkflowActionParameters | undefined {
+  const { nodeFieldSelector, setOutput, message, keepGates } = flags;
   if (setOutput !== undefined && nodeFieldSelector === undefined) {
     throw new CliError("--set-output requires --node-field-selector", {
       advice: "Select the gates whose output you want to set.",
     });
   }
 
-  if (nodeFieldSelector === undefined && message === undefined) return undefined;
-  return { resume: withoutUndefined({ nodeFieldSelector, outputParameters: setOutput, message }) };
+  const requests = keepGates && [];
+  const resume = withoutUndefined({ nodeFieldSelector, outputParameters: setOutput, message, requests });
+  return Object.keys(resume).length === 0 ? undefined : { resume };
 }
 
 function stopParameters({ nodeFieldSelector, message }: Flags): WorkflowActionParameters | undefined {
@@ -360,19 +371,8 @@ function stopParameters({ nodeFieldSelector, message }: Flags): WorkflowActionPa
 
 function retryParameters(flags: Flags): WorkflowActionParameters | undefined {
   const { nodeFieldSelector, job, allJobs, restartSuccessful } = flags;
-  const { failedItems, fromFailedStep, ignoreCleanup, set: inputs } = flags;
-  if (ignoreCleanup && !fromFailedStep) {
-    throw new CliError("--ignore-cleanup requires --from-failed-step", {
-      advice: "Add --from-failed-step, or omit both flags to repeat all steps of the failed jobs.",
-    });
-  }
-
-  const settings = {
-    ...(failedItems && { failedItems }),
-    ...(fromFailedStep && { fromFailedStep }),
-    ...(ignoreCleanup && { ignoreCleanup }),
-    ...(inputs && { inputs }),
-  };
+  const { failedItems, fromFailedStep, ignoreCleanup, ignoreContinuation, set: inputs } = flags;
+  const settings = withoutUndefined({ failedItems, fromFailedStep, ignoreCleanup, ignoreContinuation, inputs });
   if (job !== undefined || allJobs) {
     if ([job, allJobs, nodeFieldSelector].filter((flag) => flag !== undefined).length > 1) {
       throw new CliError("--job, --all-jobs and --node-field-selector cannot be combined", {

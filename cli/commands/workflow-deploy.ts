@@ -36,7 +36,8 @@ async function deployFiles(paths: readonly string[], flags: Flags, cluster: Clus
   const { readSources } = await import("../manifests/sources.ts");
   const { deploy } = await import("../manifests/deploy.ts");
   const dialect = await rejectingGithubFiles(env.invokedAs);
-  const manifests = await readManifests(paths, flags.namespace, env.files, namespace, { dialect });
+  const warn = (line: string) => env.err.write(`${line}\n`);
+  const manifests = await readManifests(paths, flags.namespace, env.files, namespace, { dialect, warn });
   const sources = await readSources(manifests, env);
   await deploy(manifests, { client, sources, note: (text) => env.out.write(`${text}\n`) });
   return exitCodes.succeeded;

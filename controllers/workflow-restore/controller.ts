@@ -25,6 +25,7 @@ import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { StatusError } from "#kube/transport.ts";
 import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { archiveObservers, rejectionObservers } from "./observe-archive.ts";
+import { readContinuation } from "./read-continuation.ts";
 import { completePlaceholder, isCopyOf, placeholderOf } from "./recreate.ts";
 import { retryArchived } from "./retry-archived.ts";
 
@@ -93,22 +94,26 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
 
     const { metadata } = await client.of(namespaces).get({ name: namespace });
     let record: ArchiveRecord | undefined;
+    let continuation: WorkflowRun | undefined;
     try {
       if (deps.archiver?.isMismatched()) throw new Error("the database is not this cluster's archive");
 
       record = await archive?.find(metadata.uid, { kind: "WorkflowRun", ...action.spec.workflowRef });
+      if (archive && record)
+        continuation = await readContinuation(record.workflowRun, metadata.uid, archive, informers);
     } catch (error) {
       for (const each of waiting) await resultWriter.send(each, { type: "ARCHIVE_UNAVAILABLE", now: clock.now() });
       return retry(error);
     }
 
-    return restore(action, record, live).catch((error: unknown) => reportRejection(action, error));
+    return restore(action, record, live, continuation).catch((error: unknown) => reportRejection(action, error));
   }
 
   async function restore(
     action: WorkflowAction,
     record: ArchiveRecord | undefined,
     live: WorkflowRun | undefined,
+    continuation: WorkflowRun | undefined,
   ): Promise<Outcome> {
     const members = record ? [record.workflowRun, ...record.calledRuns] : [];
     const archived = members.find(({ metadata }) => metadata.uid === action.spec.workflowRef.uid);
@@ -125,7 +130,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
 
     const plan = await graphs.archivedPlan(record.workflowRun, record.snapshot);
     const changedTemplates = await readChangedTemplates(deps.client, record.workflowRun, record.snapshot);
-    const earlierWork = { calledRuns: record.calledRuns, changedTemplates };
+    const earlierWork = { calledRuns: record.calledRuns, changedTemplates, continuation };
     const { rejection, status } = retryArchived(action, archived, plan, clock.now(), earlierWork);
     if (rejection !== undefined) return finish(action, rejection);
     if (live && !hasClaimed(action, live) && (ownerOf(live) || !isCopyOf(archived, live))) return discard(live);

@@ -30,7 +30,7 @@ export function retryArchived(
   archived: WorkflowRun,
   plan: WorkflowPlan | undefined,
   now: number,
-  { calledRuns = [], changedTemplates = [] }: EarlierWork,
+  { calledRuns = [], changedTemplates = [], continuation }: EarlierWork,
 ): { readonly rejection: AppliedAction | undefined; readonly status: WorkflowRunStatus } {
   const run = asRecreated(archived);
   const applied = applyActions(restoreWorkflowRun(run.status), [action], {
@@ -39,6 +39,7 @@ export function retryArchived(
     ...(plan && !hasLostJobs(archived) && { plan }),
     calledRuns: calledRuns.map(asRecreated),
     changedTemplates,
+    continuation,
     now,
   });
   return {

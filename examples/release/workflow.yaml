@@ -88,11 +88,11 @@ spec:
         - name: approve
           suspend:
             duration: 1s
-            message: Release ${{ inputs.version }}?
+            message: Which channel should get ${{ inputs.version }}?
             outputs:
-              by: { default: nobody }
+              channel: { default: beta, options: [beta, stable] }
         - name: note
-          run: echo "approved by ${{ steps.approve.outputs.by }}"
+          run: echo "channel ${{ steps.approve.outputs.channel }}"
     publish:
       needs: [build]
       uses: publish

@@ -21,7 +21,7 @@ import { stored } from "../lib/persist.ts";
 import { notSucceeded } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
-import { failsRun, isUnsuccessful, sumOfJobs } from "../work/derive.ts";
+import { failsRun, isUnsuccessful, sumOfJobs, wasReplaced } from "../work/derive.ts";
 import { failsToStart } from "../work/start.ts";
 
 /** The reasons why a matrix job fails. The job takes its instance's reason if that is more specific than JobFailed. */
@@ -52,8 +52,8 @@ interface Instances {
 export type JobMatrixEffect = { type: "cancelInstances"; request: StopRequest };
 
 /**
- * An instance that a Retry has kept is not a trigger. Nor is a superseded instance, because GitHub treats it as
- * cancelled.
+ * An instance that a Retry has kept is not a trigger. Nor is a replaced instance, which is Failed in stored data from
+ * before 0.7.0.
  */
 const failFastTrigger = ({ instances, runAttempt = 1 }: Instances) =>
   instances.find(
@@ -70,7 +70,7 @@ function firstFailed(
 ): readonly [string, JobStatus] | undefined {
   const completedAt = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
   return instances
-    .filter(([, status]) => (status.phase === "Failed" || status.reason === "Superseded") && isUnsuccessful(status))
+    .filter(([, status]) => status.phase === "Failed" && isUnsuccessful(status))
     .toSorted(([, a], [, b]) => completedAt(a) - completedAt(b))[0];
 }
 
@@ -88,6 +88,13 @@ function fail(fields: updates.JobFields, event: Instances): updates.JobFields {
 
 function cancel(fields: updates.JobFields, event: Instances): updates.JobFields {
   return updates.stopped({ ...fields, ...event.ending }, event);
+}
+
+const firstReplaced = ({ instances }: Instances) => instances.find(([, status]) => wasReplaced(status));
+
+function cancelAsReplaced(fields: updates.JobFields, event: Instances): updates.JobFields {
+  const [id, instance = {}] = firstReplaced(event) ?? [];
+  return updates.close(fields, { ...event, reason: "Superseded", message: notSucceeded(`job ${id}`, instance) });
 }
 
 function succeedEmpty(fields: updates.JobFields, { now }: { readonly now: number }): updates.JobFields {
@@ -119,6 +126,9 @@ export const jobMatrixMachine = setup({
     /** At least one instance has not finished. */
     anInstanceIsUnfinished: (_, { instances }: Instances) =>
       sumOfJobs(instances.map(([, status]) => status)) === "Open",
+    /** A concurrency group replaced an instance, and no instance failed. */
+    replacedWithoutFailure: (_, event: Instances) =>
+      firstReplaced(event) !== undefined && firstFailed(event.instances) === undefined,
     /** The workflow is stopping, the stop cancelled or skipped an instance, and no instance failed. */
     stoppedWithoutFailure: (_, { instances, ending }: Instances) =>
       ending !== undefined && firstFailed(instances) === undefined && instances.some(([, status]) => failsRun(status)),
@@ -174,6 +184,13 @@ export const jobMatrixMachine = setup({
             meta: { writer: "controller" },
           },
           {
+            guard: { type: "replacedWithoutFailure", params: ({ event }) => event },
+            target: "Cancelled",
+            actions: write(cancelAsReplaced),
+            description: "A newer member of its concurrency group does the work of an instance.",
+            meta: { writer: "controller", reason: "Superseded" },
+          },
+          {
             guard: { type: "stoppedWithoutFailure", params: ({ event }) => event },
             target: "Cancelled",
             actions: write(cancel),
@@ -201,7 +218,7 @@ export const jobMatrixMachine = setup({
       Failed: { tags: ["terminal"], description: "An instance failed, or the matrix could not be evaluated." },
       Cancelled: {
         tags: ["terminal"],
-        description: "The instances were cancelled because the workflow was stopping.",
+        description: "The workflow was stopping, or an instance was replaced.",
       },
       Skipped: { tags: ["terminal"], description: "The job did not run." },
     }),

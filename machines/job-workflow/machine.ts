@@ -9,8 +9,8 @@ import {
   awaitsNeeds,
   awaitsSlot,
   type CommonJobEvent,
+  endsInGroup,
   failsByIf,
-  failsInGroup,
   failsWithoutSource,
   finished,
   hasAttemptsLeft,
@@ -39,6 +39,12 @@ export interface ChildProgress {
   readonly wait?: { readonly reason: string; readonly message: string };
 }
 
+interface ChildFailure extends updates.End, updates.RetryFacts {
+  readonly message: string;
+  /** A concurrency group replaced the called run or one of its jobs, and none of its jobs failed. */
+  readonly wasReplaced?: boolean;
+}
+
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type JobWorkflowEvent =
   | CommonJobEvent
@@ -56,9 +62,7 @@ export type JobWorkflowEvent =
   | ({
       type: "CHILD_FAILED";
       reason: InstanceFailedReason;
-      message: string;
-    } & updates.End &
-      updates.RetryFacts)
+    } & ChildFailure)
   /** The child finished after it was no longer needed. */
   | ({ type: "CHILD_ENDED" } & updates.End)
   | AbsenceEvent<ChildName>;
@@ -97,6 +101,11 @@ function recordProgress(fields: updates.JobFields, { startTime, wait }: ChildPro
   return { startTime, ...rest, ...wait };
 }
 
+/** `continue-on-error` applies only to a failure. */
+function cancelAsReplaced(fields: updates.JobFields, { continued: _, ...end }: ChildFailure): updates.JobFields {
+  return updates.close(fields, { ...end, reason: "Superseded" });
+}
+
 const child = followsChild({
   nameOf: ({ workflowRunName, batchName }) => (batchName ? `Batch ${batchName}` : `WorkflowRun ${workflowRunName}`),
   create: "createChild",
@@ -128,6 +137,8 @@ export const jobWorkflowMachine = setup({
      * replaced.
      */
     hasAttemptsLeft: ({ context }, end: updates.RetryFacts) => hasAttemptsLeft(context.status, end),
+    /** A concurrency group replaced the called run or one of its jobs, and none of its jobs failed. */
+    childWasReplaced: (_, { wasReplaced = false }: ChildFailure) => wasReplaced,
     /** A Retry has kept the job's WorkflowRun, which still exists and has the inputs that the job would pass now. */
     continuesCall: (_, { startTime }: { startTime?: string; now: number }) => startTime !== undefined,
     /** The status already reports the missing Runtime. */
@@ -149,7 +160,7 @@ export const jobWorkflowMachine = setup({
         ...awaitsNeeds,
         IF_EVALUATED: [...skipsByIf, failsByIf],
         GROUP_NOT_HELD: awaitsGroup,
-        GROUP_REJECTED: failsInGroup(updates.close),
+        GROUP_REJECTED: endsInGroup(updates.close),
         SOURCE_FAILED: failsWithoutSource(updates.close),
         CANNOT_START: failsToStart(updates.close),
         INPUTS_RESOLVED: {
@@ -203,6 +214,13 @@ export const jobWorkflowMachine = setup({
       on: {
         CHILD_SUCCEEDED: child.CHILD_SUCCEEDED,
         CHILD_FAILED: [
+          {
+            guard: { type: "childWasReplaced", params: ({ event }) => event },
+            target: "Cancelled",
+            actions: write(cancelAsReplaced),
+            description: "A newer member of a concurrency group does the work of the called Workflow.",
+            meta: { writer: "controller", reason: "Superseded" },
+          },
           {
             guard: { type: "hasAttemptsLeft", params: ({ event }) => event },
             target: "Queued",
@@ -261,7 +279,7 @@ export const jobWorkflowMachine = setup({
       Failed: { tags: ["terminal"], description: "The child failed, was deleted, or could not be created." },
       Cancelled: {
         tags: ["terminal"],
-        description: "The child was cancelled because the workflow was stopping.",
+        description: "The workflow was stopping, or the job or its work was replaced.",
       },
       Skipped: { tags: ["terminal"], description: "The job did not run." },
     }),

@@ -33,7 +33,7 @@ function requestOf(event: CancelFacts): StopRequest | undefined {
   return event.allowsCleanup && event.checksStatus && !isExcludedByStop && hasTime ? event.otherRequest : event;
 }
 
-/** A waiting job that its group has replaced is not skipped. It fails with GROUP_REJECTED instead. */
+/** A waiting job that its group has replaced is not skipped. GROUP_REJECTED cancels it instead. */
 function requestWhileWaiting(event: CancelFacts): StopRequest | undefined {
   const request = requestOf(event);
   return request?.reason === "Superseded" ? undefined : request;

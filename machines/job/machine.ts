@@ -16,8 +16,8 @@ import {
   awaitsGroup,
   awaitsNeeds,
   awaitsSlot,
+  endsInGroup,
   failsByIf,
-  failsInGroup,
   failsWithoutSource,
   finished,
   skipsByIf,
@@ -61,7 +61,7 @@ export const jobMachine = jobSetup.createMachine({
           description: "The job lets the started jobs finish first. It has no workspace yet.",
           meta: { writer: "controller" },
         },
-        GROUP_REJECTED: failsInGroup(updates.end),
+        GROUP_REJECTED: endsInGroup(updates.end),
         SOURCE_FAILED: failsWithoutSource(updates.end),
         CANNOT_START: failsToStart(updates.end),
         INPUTS_RESOLVED: [
@@ -243,7 +243,7 @@ export const jobMachine = jobSetup.createMachine({
     ...withParent("Finished", finished, {
       Succeeded: { tags: ["terminal"], description: "Every step succeeded." },
       Failed: { tags: ["terminal"], description: "A step failed, or the job could not start or continue." },
-      Cancelled: { tags: ["terminal"], description: "The job was cancelled because the workflow was stopping." },
+      Cancelled: { tags: ["terminal"], description: "The workflow was stopping, or the job was replaced." },
       Skipped: { tags: ["terminal"], description: "The job did not run." },
     }),
   },

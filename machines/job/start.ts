@@ -32,6 +32,8 @@ export interface JobIf extends IfResult {
    * fetch.
    */
   readonly leftOut?: string;
+  /** Present if a concurrency group has replaced a dependency: the value of `if` when `cancelled()` is true. */
+  readonly valueIfCancelled?: boolean;
   readonly isSuspended: boolean;
   /** The job will never get its turn in its concurrency group. */
   readonly isRejectedByGroup?: boolean;
@@ -56,7 +58,11 @@ interface StartFailure {
   readonly now: number;
 }
 
-const groupRejectionReasons = ["Superseded", "ConcurrencyDeadlock", "ExpressionFailed"] as const;
+const groupFailureReasons = ["ConcurrencyDeadlock", "ExpressionFailed"] as const;
+
+interface GroupRejection extends StartFailure {
+  readonly reason: "Superseded" | (typeof groupFailureReasons)[number];
+}
 
 /** The capacity for starting another job. A limit is absent if it is not set. */
 export interface Slots {
@@ -93,7 +99,7 @@ export type QueueEvent =
   /** The job has a concurrency group, and does not hold it. */
   | { type: "GROUP_NOT_HELD" }
   /** The job will never get its turn in its concurrency group. */
-  | ({ type: "GROUP_REJECTED"; reason: (typeof groupRejectionReasons)[number] } & StartFailure)
+  | ({ type: "GROUP_REJECTED" } & GroupRejection)
   /** A newer member of its concurrency group has replaced the job. */
   | { type: "SUPERSEDED" }
   /** The number of running jobs and instances, and their limits. */
@@ -138,6 +144,8 @@ export const needsGuards = {
     isSourcePending || !needs.every(hasEnded),
   /** A direct or indirect dependency did not succeed, and `if` has no status function. */
   unhandledFailureInNeeds: (_: unknown, event: JobIf) => !event.checksStatus && firstUnsuccessful(event) !== undefined,
+  /** A concurrency group has replaced a direct or indirect dependency, and `if` is true only while `cancelled()` is false. */
+  followsReplacedJob: (_: unknown, { value, valueIfCancelled }: JobIf) => value === true && valueIfCancelled === false,
   /** The run excludes the job's platform or matrix values, or already has the source that the job would fetch. */
   isLeftOut: (_: unknown, { leftOut }: JobIf) => leftOut !== undefined,
   /** The job gets the source's files, or reads `run.commit` and either checks it out or does not expect a failure. */
@@ -147,6 +155,8 @@ export const needsGuards = {
 
 export const queueGuards = {
   ...queuedCancelGuards,
+  /** A newer member has taken the job's place in its concurrency group, or the group's line is full. */
+  lostItsPlace: (_: unknown, { reason }: GroupRejection) => reason === "Superseded",
   /** A limit on parallel jobs is reached, the run is suspended or about to end, or the next attempt is not due yet. */
   noSlotOrBackingOff: (_: unknown, event: SlotFacts) => !hasFreeSlot(event) || event.isBackingOff,
 };
@@ -178,6 +188,16 @@ export const skipsByIf = [
     target: "Skipped",
     actions: write(updates.end, { reason: "ConditionNotMet" }),
     description: "The `if` condition is false.",
+    meta: { writer: "controller", reason: "ConditionNotMet" },
+  },
+  {
+    guard: { type: "followsReplacedJob", params: facts<JobIf> },
+    target: "Skipped",
+    actions: write(updates.end, {
+      reason: "ConditionNotMet",
+      message: "it depends on a job that was replaced in its concurrency group",
+    }),
+    description: "A newer run does the work, so only a job with a condition such as `always()` continues.",
     meta: { writer: "controller", reason: "ConditionNotMet" },
   },
   {
@@ -238,14 +258,26 @@ export const awaitsGroup = {
   meta: { writer: "controller" },
 } as const;
 
-export function failsInGroup(fail: Update<updates.JobFields, Cause<CannotStartReason>>) {
-  return {
-    target: "Failed",
-    actions: write(fail),
-    description:
-      "A newer member of the job's concurrency group has displaced it, the job would wait forever, or the group's settings are invalid.",
-    meta: { writer: "controller", reason: groupRejectionReasons },
-  } as const;
+/** The branches of GROUP_REJECTED. */
+export function endsInGroup(end: Update<updates.JobFields, Cause<CannotStartReason>>) {
+  // `continue-on-error` applies only to a failure.
+  const cancel: Update<updates.JobFields, GroupRejection> = (fields, { reason, message, now }) =>
+    end(fields, { reason, message, now });
+  return [
+    {
+      guard: { type: "lostItsPlace", params: facts<GroupRejection> },
+      target: "Cancelled",
+      actions: write(cancel),
+      description: "The job was replaced before it started. Nothing has failed, so no rollback runs.",
+      meta: { writer: "controller", reason: "Superseded" },
+    },
+    {
+      target: "Failed",
+      actions: write(end),
+      description: "The job would wait forever in its concurrency group, or the group's settings are invalid.",
+      meta: { writer: "controller", reason: groupFailureReasons },
+    },
+  ] as const;
 }
 
 /** The job fails as if it had a failed checkout step, so the author's conditions see a failure. */

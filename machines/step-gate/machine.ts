@@ -19,16 +19,31 @@ interface Restriction {
   readonly authorsAreKnown: boolean;
 }
 
+/** The facts about a gate that has a deadline, and is more than a pause. */
+interface Question {
+  /** The default value of each output, or null if it has none. */
+  readonly defaults: readonly (string | null)[];
+}
+
+interface Due {
+  /** When the wait ends (RFC 3339). */
+  readonly deadline?: string;
+  readonly message?: string;
+  readonly restriction?: Restriction;
+  readonly question?: Question;
+  readonly now: number;
+}
+
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type StepGateEvent =
   | StepStartEvent
   | RetryEvent
-  /** The job has reached the gate. `deadline` is when the wait ends (RFC 3339), and `message` explains the wait. */
-  | { type: "DUE"; deadline?: string; message?: string; restriction?: Restriction; now: number }
+  /** The job has reached the gate. */
+  | ({ type: "DUE" } & Due)
   /** The gate is due, but a value in its message does not exist. */
   | { type: "CANNOT_START"; reason: updates.CannotStartReason; message: string; now: number }
-  /** The gate's duration has elapsed. `outputs` are the defaults. If one is missing, `message` names it instead. */
-  | { type: "DEADLINE_PASSED"; outputs?: Record<string, string>; message: string; now: number }
+  /** The gate's duration has elapsed. `outputs` are the defaults, and are absent if an output has none. */
+  | { type: "DEADLINE_PASSED"; outputs?: Record<string, string>; now: number }
   /**
    * A Resume WorkflowAction selected the gate. `outputs` are its final outputs, and `user` is the verified approver.
    */
@@ -39,7 +54,7 @@ export type StepGateEvent =
   | { type: "CANCEL"; now: number };
 
 /** Starts waiting, and records what the gate is waiting for. */
-function wait(fields: updates.StepFields, event: Extract<StepGateEvent, { type: "DUE" }>): updates.StepFields {
+function wait(fields: updates.StepFields, event: Due): updates.StepFields {
   const { deadline, message = defaultGateMessage, restriction, now } = event;
   const gate = { ...(deadline !== undefined && { deadline }), ...(restriction && { restricted: true }) };
   return {
@@ -50,6 +65,11 @@ function wait(fields: updates.StepFields, event: Extract<StepGateEvent, { type: 
     message: clip(message),
     ...(Object.keys(gate).length > 0 && { gate }),
   };
+}
+
+function waitForAnswer(fields: updates.StepFields, event: Due): updates.StepFields {
+  const waiting = wait(fields, event);
+  return { ...waiting, gate: { ...waiting.gate, needsAnswer: true } };
 }
 
 /** Opens the gate, and records who approved it. */
@@ -81,10 +101,15 @@ export const stepGateMachine = setup({
     /** The gate excludes the users who submitted the run or changed its inputs, and one of them was not recorded. */
     excludesUnknownUser: (_, { restriction }: { restriction?: Restriction }) =>
       restriction?.excludesSubmitter === true && !restriction.authorsAreKnown,
-    /** The gate restricts who may approve it. */
-    hasApprovers: ({ context }) => context.status.gate?.restricted === true,
-    /** Every output of the gate has a default value. */
-    outputsHaveDefaults: (_, { outputs }: { outputs?: object }) => outputs !== undefined,
+    /**
+     * The gate has a deadline and asks a question. It has no outputs, an output has no default, or all defaults are
+     * empty.
+     */
+    hasNoDefaultAnswer: (_, { question }: Due) =>
+      question !== undefined && (question.defaults.includes(null) || !question.defaults.some(Boolean)),
+    /** The gate has no approvers, and is a pause or has a default answer. */
+    opensAutomatically: ({ context: { status } }, { outputs }: { outputs?: object }) =>
+      status.gate?.restricted !== true && status.gate?.needsAnswer !== true && outputs !== undefined,
   },
 }).createMachine({
   id: "step-gate",
@@ -107,6 +132,13 @@ export const stepGateMachine = setup({
             }),
             description: "No approval could be trusted, so the gate does not wait.",
             meta: { writer: "controller", reason: "SubmitterUnknown" },
+          },
+          {
+            guard: { type: "hasNoDefaultAnswer", params: ({ event }) => event },
+            target: "Suspended",
+            actions: write(waitForAnswer),
+            description: "The job has reached a gate that only a person can open, until its deadline.",
+            meta: { writer: "controller", reason: "WaitsForResume" },
           },
           {
             target: "Suspended",
@@ -140,24 +172,17 @@ export const stepGateMachine = setup({
         },
         DEADLINE_PASSED: [
           {
-            guard: "hasApprovers",
-            target: "Failed",
-            actions: write(expire),
-            description: "A gate with approvers never opens automatically.",
-            meta: { writer: "controller", reason: "ApprovalTimedOut" },
-          },
-          {
-            guard: { type: "outputsHaveDefaults", params: ({ event }) => event },
+            guard: { type: "opensAutomatically", params: ({ event }) => event },
             target: "Succeeded",
             actions: write(updates.succeed),
-            description: "The gate opens with the default values of its outputs.",
+            description: "A pause ends, or a question gets its default answer.",
             meta: { writer: "controller" },
           },
           {
             target: "Failed",
-            actions: write(updates.fail, { reason: "InvalidOutputParameters" }),
-            description: "The deadline passed while an output had no value.",
-            meta: { writer: "controller", reason: "InvalidOutputParameters" },
+            actions: write(expire),
+            description: "Nobody has answered, so the work after the gate does not run.",
+            meta: { writer: "controller", reason: "ApprovalTimedOut" },
           },
         ],
       },

@@ -17,6 +17,10 @@ export function isUnsuccessful(member: Pick<StepStatus | JobStatus, "phase" | "c
   return member.phase === "Cancelled" || (member.phase === "Failed" && member.continued !== true);
 }
 
+/** Whether a job was cancelled because it, or work in it, lost its place in a concurrency group. */
+export const wasReplaced = (job: Pick<JobStatus, "phase" | "reason"> | undefined): boolean =>
+  job?.phase === "Cancelled" && job.reason === "Superseded";
+
 /** The reasons for which a job is skipped although it was meant to run. */
 const skippedByStop: readonly (string | undefined)[] = [
   "TimedOut",

@@ -40,6 +40,7 @@ export function whyDenied(
   { request, approvers, deadline = Number.POSITIVE_INFINITY }: ApprovalRequest,
   { requester, createdAt = 0, reviewed, authors }: Approval,
 ): string | undefined {
+  if (reviewed?.length === 0) return "the Resume keeps all gates waiting";
   if (reviewed?.includes(request) === false)
     return "its current request is not in spec.resume.requests; review the run again";
   if (approvers === undefined) return undefined;

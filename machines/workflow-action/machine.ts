@@ -10,6 +10,7 @@ import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
 import { type Approvals, findDenial, whyDenied } from "./approval-rules.ts";
+import { findContinuation, findUndoneWork, type LaterEvents } from "./earlier-work.ts";
 import { findExpiredArtifact, type ReusedArtifacts } from "./expired-artifacts.ts";
 import * as facts from "./facts.ts";
 import { findOutputsProblem, type GateOutputs } from "./gate-outputs.ts";
@@ -35,6 +36,8 @@ export const actionFailureReasons = [
   "ArtifactMissing",
   "ArtifactExpired",
   "CannotContinueJob",
+  "WorkflowContinued",
+  "CleanupHasRun",
   "NameCollision",
   "ChildRefused",
 ] as const satisfies readonly Reason[];
@@ -70,6 +73,8 @@ export type WorkflowActionEvent =
   | ({ type: "RETRY_PLANNED" } & facts.Retry)
   /** The jobs that a Skip selects, with their gates and outputs. */
   | ({ type: "SKIP_PLANNED" } & skip.Skip)
+  /** The later run and the cleanup jobs that have run since the work that a Retry or a Skip builds on. */
+  | ({ type: "LATER_EVENTS_SEEN" } & LaterEvents)
   /** The archived run exists in the cluster again, with this UID. */
   | { type: "RUN_RECREATED"; name: string; uid: string; now: number }
   /** The API server rejected the archived run or one of its children. */
@@ -228,6 +233,13 @@ export const workflowActionMachine = setup({
     aSelectedJobMustRun: (_, request: skip.Skip) => skip.findJobThatMustRun(request) !== undefined,
     /** A supplied output is undeclared or too large, or a job that is not a matrix instance lacks an output. */
     aJobOutputIsInvalid: (_, request: skip.Skip) => skip.findInvalidOutput(request) !== undefined,
+    /** A run with `spec.reuse` has continued the run, and the action does not set `ignoreContinuation`. */
+    runWasContinued: (_, later: LaterEvents) => findContinuation(later) !== undefined,
+    /**
+     * The next attempt needs kept work after which a cleanup job without `undoes` has run, and the action does not set
+     * `ignoreCleanup`.
+     */
+    keptWorkMayBeUndone: (_, later: LaterEvents) => findUndoneWork(later) !== undefined,
     /** Changed inputs would make the run's status grow beyond its limit. */
     inputsAreTooLarge: (_, { changedInputs, addedBytes, freeBytes }: facts.Retry) =>
       changedInputs.length > 0 && addedBytes > Math.max(freeBytes, 0),
@@ -529,6 +541,22 @@ export const workflowActionMachine = setup({
             actions: reject("ArtifactExpired", findExpiredArtifact),
             description: "A dependent job cannot run with an expired artifact.",
             meta: { writer: "controller", reason: "ArtifactExpired" },
+          },
+        ],
+        LATER_EVENTS_SEEN: [
+          {
+            guard: { type: "runWasContinued", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("WorkflowContinued", findContinuation),
+            description: "Another attempt could overwrite the results of the later run with those of the old code.",
+            meta: { writer: "controller", reason: "WorkflowContinued" },
+          },
+          {
+            guard: { type: "keptWorkMayBeUndone", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("CleanupHasRun", findUndoneWork),
+            description: "Only the user knows whether a cleanup job has undone the work that would be kept.",
+            meta: { writer: "controller", reason: "CleanupHasRun" },
           },
         ],
         RUN_RECREATED: {

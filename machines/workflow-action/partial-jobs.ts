@@ -127,7 +127,7 @@ export function whyNotReusable(workspace: WorkspaceFacts | undefined): string | 
 
 /**
  * Decides for a job that may also start over, because the user has not asked to keep any of its work. A cleanup job
- * without `undoes` only causes a warning.
+ * without `undoes` is judged for the whole attempt.
  */
 export const canKeepWork = (job: PartialJob): boolean =>
   [changedValue, outdatedWork, cleanupStep, uncertainCondition, lostWork].every((rule) => rule(job) === undefined);

@@ -43,8 +43,8 @@ export type WorkflowRunEvent =
   | ({ type: "JOBS_ENDED"; now: number } & updates.Outputs)
   /** The job that started this nested run is stopping, or no longer waits for the run. */
   | ({ type: "PARENT_ENDING" } & ParentEnding)
-  /** The run's membership in its concurrency group was cancelled. */
-  | { type: "SUPERSEDED"; message: string; now: number }
+  /** The run's membership in its concurrency group was cancelled. A deadlock or an invalid group is not a replacement. */
+  | { type: "SUPERSEDED"; message: string; isReplaced?: boolean; now: number }
   /** The run exceeded spec.timeout, without the time that its jobs have lost to outages. */
   | { type: "TIME_OUT"; message: string; now: number }
   /** A stop was requested, and cleanup jobs can still run. */

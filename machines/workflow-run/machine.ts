@@ -67,7 +67,7 @@ const base = setup({
 
 const superseded = {
   target: "Stopping",
-  actions: write(updates.shutDown, { shutdown: "Stop" }),
+  actions: write(updates.leaveGroup),
   description: "The run is stopped because it lost its place in its concurrency group.",
   meta: { writer: "controller", reason: "Stopped" },
 } as const;

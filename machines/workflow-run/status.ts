@@ -210,6 +210,14 @@ export function shutDown(fields: WorkflowRunFields, request: ShutdownRequest): W
   return stop(marked, { reason: shutdownReasons[shutdown], message });
 }
 
+/** Stops a run whose membership in its concurrency group was cancelled. */
+export function leaveGroup(
+  fields: WorkflowRunFields,
+  { message, isReplaced }: { message: string; isReplaced?: boolean },
+): WorkflowRunFields {
+  return { ...shutDown(fields, { shutdown: "Stop", message }), ...(isReplaced && { replaced: true }) };
+}
+
 /** Handles a shutdown request when there is nothing to wait for. */
 export function shutDownNow(fields: WorkflowRunFields, request: End & ShutdownRequest): WorkflowRunFields {
   return fail(withShutdown(fields, request), { ...request, reason: shutdownReasons[request.shutdown] });
@@ -260,6 +268,7 @@ export function retry(
     outputs: _outputs,
     artifacts: _artifacts,
     shutdownInherited: _inherited,
+    replaced: _replaced,
     ...left
   } = fields;
   const { shutdown: _shutdown, suspended: _suspended, conditions, observedSpecShutdown: _spec, ...rest } = left;

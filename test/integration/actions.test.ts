@@ -44,6 +44,29 @@ test("resume with nothing suspended fails immediately with a reason", async () =
   expect(ended.out).toBe("");
 });
 
+test("resume names the gates of a suspended run, and approves them only on request", async () => {
+  const a = { "runs-on": "bash", steps: [{ name: "ask", suspend: { message: "Deploy?" } }] };
+  await cluster.create(workflowRuns, workflowRun("held", { a }));
+  await cluster.until(workflowRuns, "held", ({ status }) => status?.jobs?.a?.phase === "Suspended");
+  await krt("suspend", "held");
+
+  expect(await krt("resume", "held")).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/a\/ask: Deploy\?.*--keep-gates.*--open-gates/s),
+  });
+  expect(await phaseOf("held")).toBe("Suspended");
+
+  expect(await krt("resume", "held", "--keep-gates")).toMatchObject({ code: 0 });
+  expect((await cluster.get(workflowRuns, "held")).status).toMatchObject({
+    phase: "Running",
+    jobs: { a: { phase: "Suspended" } },
+  });
+
+  await krt("suspend", "held");
+  await krt("resume", "held", "--open-gates");
+  expect((await cluster.workflowFinished("held")).status?.phase).toBe("Succeeded");
+});
+
 test("stop ends running steps, and watch exits with the run's result", async () => {
   await begin("stopped");
   const watching = krt("watch", "stopped");

@@ -440,14 +440,6 @@ const workflowActionCases: Record<string, RuleCase> = {
     { action: "Terminate", retry: {} },
     by("spec.retry", /retry is only valid when action is Retry/),
   ),
-  "ignoreCleanup with fromFailedStep": action({
-    action: "Retry",
-    retry: { ignoreCleanup: true, fromFailedStep: true },
-  }),
-  "ignoreCleanup without fromFailedStep": action(
-    { action: "Retry", retry: { ignoreCleanup: true } },
-    by("spec.retry", /ignoreCleanup requires fromFailedStep/),
-  ),
   "parameters of Skip for a Retry": action(
     { action: "Retry", skip: { nodeFieldSelector: "job=a" } },
     by("spec.skip", /skip is only valid when action is Skip/),

@@ -222,7 +222,6 @@ test("--ignore-cleanup continues after a step that only collected a report", asy
   await ended("report", 1);
   const retry = (...flags: string[]) => krt("workflow", "retry", "report", ...flags);
   expect((await retry("--from-failed-step")).err).toContain("--ignore-cleanup");
-  expect((await retry("--ignore-cleanup")).err).toContain("requires --from-failed-step");
   await retry("--from-failed-step", "--ignore-cleanup");
   expect(await ended("report", 2)).toMatchObject({ phase: "Succeeded" });
 });

@@ -7,6 +7,7 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { apiVersion } from "#api/labels.ts";
 import { batches, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { leaveCluster } from "#test/support/archived-runs.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
@@ -99,10 +100,10 @@ test("--keep runs only the unfinished items of a batch job, whose artifacts then
   const { out } = await krt("workflow get send-1");
   expect(out).toContain(`${notice} this run.`);
   expect(out).toContain("--reuse send-1");
-  expect(await krt("workflow retry send-1 --dry-run")).toMatchObject({
-    out: expect.stringMatching(/the trial ignores later edits to your files .*--reuse send-1/),
-    err: `Warning: ${notice} this run, so its work may be done twice.\n`,
-  });
+  expect(await krt("workflow retry send-1 --dry-run")).toMatchObject({ code: 1, err: expect.stringContaining(notice) });
+  expect((await krt("workflow retry send-1 --dry-run --ignore-continuation")).out).toMatch(
+    /the trial ignores later edits to your files .*--reuse send-1/,
+  );
   expect((await krt(`workflow run -f ${file} --reuse send-1 --dry-run`)).err).toContain(`Warning: ${notice} send-1.`);
 
   await writeFile(list, "");
@@ -125,7 +126,7 @@ test("@latest does not choose between a trial and a newer run that has failed", 
   });
 });
 
-test("after a regular run has finished the work, krt recommends neither a Retry nor --reuse", async () => {
+test("after a regular run has finished the work, a Retry is rejected, and krt recommends none", async () => {
   const deploy = async (script: string) =>
     krt(`workflow deploy -f ${await define("mail", { jobs: { a: job(script) } })}`);
   await deploy("false");
@@ -138,10 +139,16 @@ test("after a regular run has finished the work, krt recommends neither a Retry 
   expect(out).toContain(notice);
   expect(out).not.toMatch(/workflow retry|--reuse/);
 
-  const retry = await krt("workflow retry mail-1");
-  expect(retry.err).toBe(`Warning: ${notice}, so its work may be done twice.\n`);
-  expect(retry.out).toContain("Workflow mail has changed, but the run keeps its original version");
-  expect(retry.out).not.toMatch(/already continued|--reuse/);
+  for (const command of ["retry mail-1", "skip mail-1 --job a"]) {
+    const { code, err } = await krt(`workflow ${command}`);
+    expect([code, err]).toEqual([1, expect.stringMatching(/WorkflowContinued.*mail-2.*--ignore-continuation/s)]);
+  }
+
+  // The archive remembers the later run after both have left the cluster.
+  await leaveCluster(cluster, "mail-1");
+  await leaveCluster(cluster, "mail-2");
+  expect((await krt("workflow retry mail-1")).err).toContain(notice);
+  expect((await krt("workflow retry mail-1 --ignore-continuation")).out).toContain("Workflow mail has changed");
 });
 
 test("--job warns only about the cleanup that comes after a job that it runs", async () => {

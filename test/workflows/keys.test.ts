@@ -15,7 +15,6 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
     "Workflow.run-name",
     "job.name",
     "step.name",
-    "step.suspend.message",
     "input.description",
     "output.description",
     "WorkflowAction.resume.message",
@@ -41,6 +40,10 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
   "has no effect until at least a day after the run has ended, which no scenario reaches": ["step.retention-days"],
   "replaces a generated key when a scenario is played": ["Workflow.source.artifact"],
   "needs a real Git server, which the integration tests have": ["Workflow.source.git.credentialsSecretName"],
+  "only matters for a run that a later run has continued, which test/model generates": [
+    "WorkflowAction.retry.ignoreContinuation",
+    "WorkflowAction.skip.ignoreContinuation",
+  ],
   "is another spelling of a generated key or action": ["Workflow.true", "WorkflowRun.shutdown"],
   "only matters for deletions, which test/simulation generates": [
     "Workflow.ttlSecondsAfterFinished",

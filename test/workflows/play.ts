@@ -39,9 +39,10 @@ export async function play(cluster: TestCluster, name: string, scenario: Scenari
   for (const { program, attempts, number } of runsOf(scenario, name)) {
     const uploaded = (await cluster.uploadSources?.(program)) ?? program;
     await deploy(cluster, actions, uploaded.actions);
-    await deploy(cluster, workflows, uploaded.workflows);
-
-    const played = await playRun(cluster, runName(name, number), program.run, attempts);
+    const played = await deploy(cluster, workflows, uploaded.workflows).then(
+      () => playRun(cluster, runName(name, number), program.run, attempts),
+      asRejected,
+    );
     outcomes.push(...played.map((outcome) => (number === 1 ? outcome : { ...outcome, run: number })));
     if (endsScenario(outcomes.at(-1))) break;
   }
@@ -73,8 +74,7 @@ async function playRun(
   try {
     await client.of(workflowRuns).create({ metadata, spec });
   } catch (error) {
-    if (error instanceof StatusError && requestFields.test(error.message)) return [{ phase: "Rejected" }];
-    throw error;
+    return asRejected(error);
   }
 
   const outcomes: AttemptOutcome[] = [];
@@ -89,12 +89,17 @@ async function playRun(
   return outcomes;
 }
 
-/** Admission rejects an impossible request with one of these fields. Without admission, the run fails. */
-const requestFields = /spec\.(reuse|onlyJobs|trial)/;
+/** Admission rejects an impossible request, and unclear work after a gate. Without admission, the run fails. */
+const expectedErrors = /spec\.(reuse|onlyJobs|trial)|is approved or rejected|this job has a gate/;
+
+function asRejected(error: unknown): AttemptOutcome[] {
+  if (error instanceof StatusError && expectedErrors.test(error.message)) return [{ phase: "Rejected" }];
+  throw error;
+}
 
 function outcomeOf(status: WorkflowRunStatus, executions: readonly string[]): AttemptOutcome {
   const { reason, message = "", reuse } = status;
-  if (reason === "CannotReuse" || (reason === "InvalidWorkflow" && requestFields.test(message)))
+  if (reason === "CannotReuse" || (reason === "InvalidWorkflow" && expectedErrors.test(message)))
     return { phase: "Rejected", executions };
 
   // The plan shows what the comparison of the sources has found.

@@ -20,7 +20,6 @@ import { type ArtifactFailure, resolveReference } from "./artifacts.ts";
 
 /** Returns the inputs and artifacts that a Workflow takes, and the artifacts that its called Workflows return. */
 export const artifactDeclarations = (inputs: ReadonlyMap<string, InputPlan>, uses: Uses) => ({
-  declaredInputs: inputs,
   artifactInputs: [...inputs].flatMap(([name, { type }]) => (type === "artifact" ? name : [])),
   artifactOutputsOf(workflow: string): string[] | undefined {
     const used = uses.workflow(workflow);

@@ -1,6 +1,7 @@
 import { JobSpec } from "#api/kinds/job.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { hasFirstRules } from "#api/workflows/rules-version.ts";
 import type { Work } from "#util/work.ts";
 import type { KnownStep } from "../expressions/contexts.ts";
 import type { JobScopes } from "../expressions/scopes.ts";
@@ -10,6 +11,7 @@ import type { Language } from "../script/language.ts";
 import { compileWork } from "../steps/kinds.ts";
 import type { Uses } from "../templates/uses.ts";
 import { compileCommon } from "./common.ts";
+import { falseOutputErrors } from "./false-outputs.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { checkIdentifiers } from "./identifiers.ts";
 import { compileEnv } from "./texts.ts";
@@ -47,6 +49,8 @@ export function* compileSteps(
       .filter(isWritten)
       .map(({ id, name, origin }) => [name, under(context.path, ...origin, id === undefined ? "name" : "id")]),
   );
+  if (!hasFirstRules(context)) errors.push(...falseOutputErrors(specs, context.path));
+
   const steps: StepPlan[] = [];
   for (const [index, spec] of specs.entries()) {
     const at = under(context.path, ...spec.origin);

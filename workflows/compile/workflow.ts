@@ -2,11 +2,13 @@ import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
+import { hasFirstRules } from "#api/workflows/rules-version.ts";
 import { finish, type Work } from "#util/work.ts";
 import { artifactDeclarations, compileArtifactOutputs } from "../artifacts/passed-artifacts.ts";
 import { compileTemplate, type Template } from "../expressions/compile.ts";
 import { limits } from "../expressions/limits.ts";
-import { type Scope, workflowScopes } from "../expressions/scopes.ts";
+import { declaredTypes, type Scope, workflowScopes } from "../expressions/scopes.ts";
+import { unclearWorkErrors } from "../gates/unclear-work.ts";
 import { withSourceJob } from "../git/compile.ts";
 import { compileInputs } from "../inputs/inputs.ts";
 import { plainJobs } from "../plain/jobs.ts";
@@ -14,9 +16,7 @@ import { plainTriggers } from "../plain/triggers.ts";
 import {
   type Compiled,
   type CompileOptions,
-  type GatedJob,
   gateOf,
-  hasGate,
   type JobPlan,
   type StepPlan,
   stepsOf,
@@ -126,6 +126,7 @@ function* compileGraph(spec: Spec, compileOptions: CompileOptions, uses: Uses): 
   const scopes = workflowScopes(
     inputNames,
     Object.entries(jobs).map(([id, job]) => neededJob(id, job, uses)),
+    declaredTypes(inputs, compileOptions),
   );
   const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(compileOptions.path, "env"));
   const { errors: headErrors, ...head } = compileHead(spec, scopes.head, compileOptions.path);
@@ -140,6 +141,7 @@ function* compileGraph(spec: Spec, compileOptions: CompileOptions, uses: Uses): 
     jobs,
     graph,
     inputs: inputNames,
+    declaredInputs: inputs,
     ...artifactDeclarations(inputs, uses),
     variables: [...env.keys()],
     uses,
@@ -153,8 +155,10 @@ function* compileGraph(spec: Spec, compileOptions: CompileOptions, uses: Uses): 
     const { plan, errors: problems } = yield* compileJob(id, job, context);
     errors.push(...problems, ...jobSourceErrors(source, plan), ...jobInstallErrors({ source }, plan));
     errors.push(...valueFromErrors({ ...plan, steps: stepsOf(plan) }, plan.path, env));
-    plans.set(id, withMaskedKeys(withGatedAncestors(plan, plans), env, errors));
+    plans.set(id, withMaskedKeys(plan, env, errors));
   }
+
+  if (!hasFirstRules(compileOptions)) errors.push(...unclearWorkErrors({ jobs, plans, path }));
 
   const { texts: outputs, errors: outputErrors } = compileOutputs(
     on.outputs,
@@ -180,18 +184,6 @@ function* compileGraph(spec: Spec, compileOptions: CompileOptions, uses: Uses): 
         { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, artifactOutputs, source, ...head } },
         path,
       );
-}
-
-/** @param earlier the plans of the jobs before this one in topological order */
-function withGatedAncestors(job: JobPlan, earlier: ReadonlyMap<string, JobPlan>): JobPlan {
-  const gatedAncestors = job.ancestors
-    .flatMap((id) => earlier.get(id) ?? [])
-    .filter(hasGate)
-    .map(({ id, ancestors, work }): GatedJob => {
-      const gates = stepsOf({ work }).flatMap((step) => (gateOf(step) ? step.name : []));
-      return { id, ancestors, ...(gates.length > 0 && { gates }) };
-    });
-  return gatedAncestors.length === 0 ? job : { ...job, gatedAncestors };
 }
 
 /** Compiles the fields that apply to the whole run. */

@@ -184,7 +184,7 @@ const foreignNames: ReadonlyMap<string, string> = new Map([
   ["vars", "Set the value in the Workflow's env, or pass it as an input."],
   [
     "runner",
-    "To get information about the machine, run a command such as `uname -m` in the script. For temporary files, use the working directory.",
+    "To get information about the machine, run a command such as `uname -m` in the script. For temporary files, use $TMPDIR.",
   ],
   ["services", "Deploy the service separately, and connect to its Kubernetes Service."],
 ]);

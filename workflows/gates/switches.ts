@@ -24,7 +24,7 @@ import { plainJobs } from "../plain/jobs.ts";
 import type { Templates } from "../plan.ts";
 import { templatesIn } from "../templates/collect-templates.ts";
 import type { TemplateSnapshot } from "../templates/snapshot.ts";
-import { gatesPassedByStop, hasStatusFunction, isTooLargeToCheck } from "../warnings/stopped-gates.ts";
+import { checkCost, findUnanswered, hasStatusFunction, laterConditions, maxCheckCost } from "./later-conditions.ts";
 
 export interface GateSwitches {
   /** Whether an input reaches a switch. Any input can reach the outputs of a step or a job. */
@@ -174,10 +174,13 @@ function referencesOf(tree: Expr | undefined, isIgnored?: (tree: Expr) => boolea
   return path ? [path.slice(0, 2).join(".")] : childrenOf(tree).flatMap((each) => referencesOf(each, isIgnored));
 }
 
-/** Whether a Stop or a replacement in the next attempt could start the work that a rejection has prevented. */
+/**
+ * Whether a Stop or a replacement in the next attempt could start the work that a rejection has prevented. This reads
+ * stored data: only a run that started before 0.7.0 can have such a condition.
+ */
 function isPassedByStop(gated: ReadonlySet<string>, spec: WorkflowSpec): boolean {
   const jobs = plainJobs(spec);
-  return isTooLargeToCheck(jobs, gated) || !gatesPassedByStop(jobs, gated, hasApprovers).next().done;
+  return checkCost(jobs, gated) > maxCheckCost || laterConditions(jobs, gated, hasApprovers).some(findUnanswered);
 }
 
 function switchesInJob(job: JobSpec, called: GatedWorkflow | undefined, isGate: IsGate): string[] {

@@ -1,9 +1,8 @@
 /**
- * The notice that a Retry or a Skip does not run the current code, or repeats the work of a later run. The controller
- * writes it, and krt repeats the first kind after a failure.
+ * The notice that a Retry or a Skip does not run the current code. The controller writes it, and krt repeats it after a
+ * failure.
  */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { describeContinuation, hasTakenOver } from "#api/workflows/continuation.ts";
 import { carriesDefinitions, isGithubRun, reuseCommand } from "#api/workflows/reuse-command.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { listOf } from "#util/list-of.ts";
@@ -12,30 +11,19 @@ interface ContinuedRun {
   readonly run: WorkflowRun;
   /** The Workflows and Actions that differ from the run's snapshot. */
   readonly changedTemplates?: readonly string[] | undefined;
-  /** The later run that has reused the run. */
-  readonly continuation?: WorkflowRun | undefined;
 }
 
-const repeatedWork = "so its work may be done twice";
 const reuseAdvice = "to continue with new code, use";
 const newRunAdvice = "start a new run to use the changes";
 
 /** Adds the notice to the description of a Retry or a Skip. */
-export function withChangeNotice(
-  description: string,
-  { run, changedTemplates = [], continuation }: ContinuedRun,
-): string {
-  const start = continuation ? `${description}; ${describeContinuation(continuation)}, ${repeatedWork}` : description;
+export function withChangeNotice(description: string, { run, changedTemplates = [] }: ContinuedRun): string {
   const reasons = [...templateReasons(changedTemplates), ...trialReasons(run), ...gitReasons(run)];
-  if (reasons.length === 0) return start;
-
-  const notice = `${start}; ${reasons.join(", and ")}`;
-  // The advice to reuse the run would also repeat the work.
-  if (continuation !== undefined && hasTakenOver(continuation)) return notice;
+  if (reasons.length === 0) return description;
 
   const command = `krt ${reuseCommand(run)} -n ${run.metadata.namespace}`;
   const advice = isGithubRun(run) ? newRunAdvice : `${reuseAdvice} \`${command}\``;
-  return `${notice} (${advice})`;
+  return `${description}; ${reasons.join(", and ")} (${advice})`;
 }
 
 function templateReasons(changed: readonly string[]): string[] {
@@ -63,11 +51,3 @@ export const changeNoticeIn = (message: string): string | undefined => noticePat
 
 /** Returns the message of a Retry or a Skip without the advice at its end. */
 export const withoutChangeAdvice = (message: string): string => message.replace(noticePattern, "; $1");
-
-const continuationPattern = new RegExp(`; (WorkflowRun [^;]+, ${repeatedWork})`);
-
-/** Separates the notice about a later run from the rest of the message of a Retry or a Skip. */
-export const splitContinuationNotice = (message: string): { notice: string | undefined; rest: string } => ({
-  notice: continuationPattern.exec(message)?.[1],
-  rest: message.replace(continuationPattern, ""),
-});

@@ -3,7 +3,7 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { evaluateCondition } from "../expressions/evaluate.ts";
 import { conditionUsesOutputs } from "../inputs/input-use.ts";
 import type { JobPlan, RunValues } from "../plan.ts";
-import { headValues, memberOf, progressOfNeeds } from "../values/values.ts";
+import { followsReplacedJob, headValues, memberOf, progressOfNeeds } from "../values/values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 
@@ -76,10 +76,10 @@ export function toleratesCancellationOf(
 ): boolean {
   if (job.if?.asksStatus !== true) return false;
 
-  // A replaced gate keeps the job from running only until it has asked again, so no replacement counts here.
-  const withoutGates = { ...job, gatedAncestors: [] };
+  // A replaced job keeps the job from running only until it has run again, so no replacement counts here.
+  const withoutReasons = Object.fromEntries(Object.entries(jobs).map(([id, { reason: _, ...status }]) => [id, status]));
   const runsAfter = (phase: JobStatus["phase"]) =>
-    wouldRun(withoutGates, jobs, values, (id) => {
+    wouldRun(job, withoutReasons, values, (id) => {
       if (id === dependency) return phase;
       return reopened.has(id) ? "Succeeded" : undefined;
     });
@@ -92,8 +92,12 @@ export function toleratesCancellationOf(
 
 function holds(job: JobPlan, jobs: Jobs, values: RunValues, stopReason = ""): boolean {
   const contexts = headValues(job, jobs, { ...values, run: { ...values.run, reason: stopReason } });
-  const result = job.if && evaluateCondition(job.if, contexts, progressOfNeeds(job, jobs, stopReason !== ""));
-  return result?.ok === true && result.holds;
+  function holdsIf(isCancelled: boolean): boolean {
+    const result = job.if && evaluateCondition(job.if, contexts, progressOfNeeds(job, jobs, isCancelled));
+    return result?.ok === true && result.holds;
+  }
+
+  return holdsIf(stopReason !== "") && (!followsReplacedJob(job, jobs) || holdsIf(true));
 }
 
 /** The outputs are kept, because a job that does not succeed also records them. */

@@ -1,6 +1,7 @@
 /** Finds the jobs whose work a later job has reversed, and that the next attempt of the run needs again. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#util/time.ts";
+import { parseCondition, type Situation, truthIn } from "../expressions/partial.ts";
 import type { JobPlan, RunValues, WorkflowPlan } from "../plan.ts";
 import { memberOf, resultOf } from "../values/values.ts";
 import { wouldRun } from "./retry-conditions.ts";
@@ -28,8 +29,18 @@ export function undoneJobs(context: UndoContext): string[] {
   });
 }
 
-/** Whether a job can run after a failure, and does not specify what it undoes. */
-export const mayUndoAnything = (job: JobPlan): boolean => job.undoes === undefined && job.if?.asksStatus === true;
+const unsuccessfulEnds: readonly Situation[] = [
+  { status: { success: false, failure: true, cancelled: false } },
+  { status: { success: false, cancelled: true } },
+];
+
+/** Whether a job can run after a failure or a Stop, and does not specify what it undoes. */
+export function mayUndoAnything({ undoes, if: condition }: JobPlan): boolean {
+  if (undoes !== undefined || condition?.asksStatus !== true) return false;
+
+  const tree = parseCondition(condition.text);
+  return unsuccessfulEnds.some((end) => tree === undefined || truthIn(end, tree) !== false);
+}
 
 /** Returns the dependencies of a cleanup job that it has run after, and whose work the new attempt relies on. */
 export function neededAgain(cleanup: JobPlan, { plan, jobs, values, set, skipped }: UndoContext): string[] {

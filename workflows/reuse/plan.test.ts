@@ -465,7 +465,7 @@ describe("a result that can switch off a gate", () => {
       },
     ],
     "the condition of a job after the gate": [
-      { jobs: { approve: gate(), deploy: afterGate("success() || needs.train.outputs.risky == 'no'") } },
+      { jobs: { approve: gate(), deploy: afterGate("success() || (needs.approve.result == 'failure' && needs.train.outputs.risky == 'no')") } },
       "deploy",
     ],
   };

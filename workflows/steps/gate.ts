@@ -6,6 +6,7 @@ import { type FieldError, listOf, under } from "../compile/field-error.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import type { Scope } from "../expressions/scopes.ts";
 import { approverErrors } from "../gates/approvers.ts";
+import { isPause } from "../gates/questions.ts";
 import type { GateWork } from "../plan.ts";
 import type { CompiledWork, StepKind } from "./kind.ts";
 
@@ -18,7 +19,7 @@ export const gateStep: StepKind<GateWork> = {
     with: "Use env to set variables. The with field only passes inputs to an Action.",
     env: "Remove it. A gate does not run a program.",
     artifacts: "Remove it. A gate does not run a program.",
-    timeout: "Set suspend.duration to open the gate automatically after that time.",
+    timeout: "Set suspend.duration to limit how long the gate waits.",
     retry: "Remove it, or set retry on the job. A rejected gate is never repeated automatically.",
     "continue-on-error": "Remove it. The steps after a gate must not run without its approval.",
   },
@@ -62,6 +63,7 @@ function compileGate(spec: NonNullable<StepSpec["suspend"]>, scope: Scope, step:
   const durationMs = parseDuration(spec.duration);
   const work: GateWork = {
     kind: "gate",
+    isPause: isPause(spec),
     ...(approvers && { approvers }),
     ...(durationMs === undefined ? {} : { durationMs }),
     ...(message === undefined ? {} : { message: message.template }),

@@ -1,10 +1,11 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { wasReplaced } from "#machines/work/derive.ts";
 import { failureCauseOf } from "#machines/workflow-run/status.ts";
 import { scheduleValues } from "../expressions/contexts.ts";
 import type { ContextValues } from "../expressions/evaluate.ts";
 import type { Progress } from "../expressions/functions.ts";
-import type { GatedJob, JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "../plan.ts";
+import type { JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "../plan.ts";
 import { originalUidOf } from "../runs/restored-run.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
@@ -46,32 +47,13 @@ export function progressOfNeeds(job: JobPlan, jobs: Jobs, isEnding: boolean): Pr
   return {
     success: results.every((result) => result === "success") && !isEnding,
     failure: results.includes("failure"),
-    cancelled: isEnding || followsReplacedGate(job, jobs),
+    cancelled: isEnding,
   };
 }
 
-/**
- * Whether a concurrency group has cancelled an earlier job before its gate opened, or a dependency without which that
- * job was skipped. The gate then has no answer, although nothing has failed and the run is not stopping.
- */
-function followsReplacedGate({ ancestors, gatedAncestors = [] }: JobPlan, jobs: Jobs): boolean {
-  const replaced = ancestors.filter((id) => {
-    const status = memberOf(jobs, id);
-    return status?.phase === "Cancelled" && status.reason === "Superseded";
-  });
-
-  return gatedAncestors.some((job) => {
-    const status = memberOf(jobs, job.id);
-    if (status && resultOf(status) === "skipped") return replaced.some((id) => job.ancestors.includes(id));
-    return replaced.includes(job.id) && !hasPassedGates(job, status?.steps);
-  });
-}
-
-/** The status of a calling job does not show the gates of its Workflow, so they count as unanswered. */
-function hasPassedGates({ gates }: GatedJob, steps: readonly StepStatus[] = []): boolean {
-  const passed = steps.filter(({ phase, reason }) => phase === "Succeeded" || reason === "ConditionNotMet");
-  return gates?.every((gate) => passed.some(({ name }) => name === gate)) ?? false;
-}
+/** Whether a newer member of a concurrency group has cancelled one of a job's direct or indirect dependencies. */
+export const followsReplacedJob = ({ ancestors }: JobPlan, jobs: Jobs): boolean =>
+  ancestors.some((id) => wasReplaced(memberOf(jobs, id)));
 
 /** @param inputs from `inputValues` */
 export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: WorkflowPlan): RunValues {
@@ -152,6 +134,7 @@ export function jobValues(
 ): Readonly<Record<string, unknown>> {
   const members = ids.flatMap((id) => {
     const status = memberOf(jobs, id);
+    // In stored data from before 0.7.0, a job that was replaced while it waited is Failed.
     const isCancelled = dialect !== undefined && status?.reason === "Superseded";
     const result = isCancelled ? "cancelled" : status && resultOf(status);
     if (result === undefined) return [];

@@ -17,6 +17,8 @@ export interface Verb {
   readonly parameters?: WorkflowActionParameters;
   /** The outputs that the user supplies for a skipped job. */
   readonly outputs?: { readonly names: readonly string[]; readonly omitsEmpty: boolean };
+  /** The waiting gates that the user can choose to approve too. */
+  readonly gates?: readonly { readonly name: string; readonly request: string }[];
   /** Whether the user can choose to keep the finished steps of the failed jobs. */
   readonly offersFailedStep?: true;
   /** A description of the action's effect. */
@@ -29,11 +31,6 @@ const suspend: Verb = {
   label: "Suspend",
   action: "Suspend",
   description: "Running steps continue, but no new steps start until you resume the run.",
-};
-const resume: Verb = {
-  label: "Resume",
-  action: "Resume",
-  description: "The run continues, and the gates that are waiting now open with their default values.",
 };
 const stop: Verb = {
   label: "Stop",
@@ -74,11 +71,20 @@ export const parentOf = ({ metadata }: KubeObject): string | undefined =>
 const canRetry = (run: WorkflowRun) =>
   hasEnded(run.status?.phase) && run.status?.jobs !== undefined && parentOf(run) === undefined;
 
-/** Only a Resume without a selector ends a suspension, so it lists the requests that the page shows. */
-function waitingRequests({ status }: WorkflowRun): string[] {
-  return Object.entries(status?.jobs ?? {}).flatMap(([id, { steps = [] }]) =>
-    steps.filter(({ phase }) => phase === "Suspended").map((step) => gateSelector(id, step)),
+/** Only a Resume without a selector ends a suspension. It lists the requests that it approves, which is none by default. */
+function resumeOf({ status }: WorkflowRun): Verb {
+  const gates = Object.entries(status?.jobs ?? {}).flatMap(([id, { steps = [] }]) =>
+    steps
+      .filter(({ phase }) => phase === "Suspended")
+      .map((step) => ({ name: `${id}/${step.name}`, request: gateSelector(id, step) })),
   );
+  return {
+    label: "Resume",
+    action: "Resume",
+    parameters: { resume: { requests: [] } },
+    gates,
+    description: "The run continues. Its gates keep waiting until someone approves them.",
+  };
 }
 
 /** Returns the actions that currently apply to a run, most likely first. */
@@ -95,11 +101,7 @@ export function verbsFor(run: WorkflowRun): readonly Verb[] {
   if (hasEnded(phase)) return [];
   if (phase === "Stopping") return [terminate];
   // A run that only waits at a gate is resumed with the gate's form.
-  return [
-    suspended ? { ...resume, parameters: { resume: { requests: waitingRequests(run) } } } : suspend,
-    stop,
-    terminate,
-  ];
+  return [suspended ? resumeOf(run) : suspend, stop, terminate];
 }
 
 /**

@@ -1,5 +1,4 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
 import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiRequest, pathTo } from "../browser/api.ts";
@@ -37,6 +36,19 @@ const dialogs: Readonly<Record<Verb["action"], { readonly asksForReason: boolean
   Skip: { asksForReason: true, hasPreview: true },
 };
 
+const overrides = [
+  {
+    name: "ignoreCleanup",
+    reasons: ["CleanupHasRun", "CannotContinueJob"],
+    label: "Ignore cleanup that has run, because it has undone nothing",
+  },
+  {
+    name: "ignoreContinuation",
+    reasons: ["WorkflowContinued"],
+    label: "Ignore the later run, and repeat its work with the old code",
+  },
+] as const;
+
 /** Adds the dialog and the request to each verb. */
 export function confirmedVerbs(run: WorkflowRun, verbs: readonly Verb[], reason?: string): ConfirmedAction[] {
   const post = async (route: string, body: unknown) =>
@@ -49,6 +61,7 @@ export function confirmedVerbs(run: WorkflowRun, verbs: readonly Verb[], reason?
       reason,
       fields: <VerbFields verb={verb} />,
       ...(dialogs[verb.action].hasPreview && {
+        overrides,
         preview: (form) => post("action-preview", parametersOf(verb, "", form) ?? {}),
       }),
       perform: (message, form) =>
@@ -59,31 +72,20 @@ export function confirmedVerbs(run: WorkflowRun, verbs: readonly Verb[], reason?
 
 const outputField = (name: string) => `Output ${name}`;
 
-function VerbFields({ verb }: { readonly verb: Verb }) {
-  if (!verb.offersFailedStep) {
-    return (
-      <>
-        {verb.outputs?.names.map((name) => (
-          <Field key={name} name={outputField(name)} description={undefined} options={undefined} preset="" />
-        ))}
-      </>
-    );
-  }
-
-  return <FailedStepFields />;
-}
-
-function FailedStepFields() {
-  const [isChecked, setChecked] = useState(false);
+function VerbFields({ verb: { outputs, gates = [], offersFailedStep } }: { readonly verb: Verb }) {
   return (
     <>
-      <label class="check">
-        <input type="checkbox" name="fromFailedStep" onChange={(event) => setChecked(event.currentTarget.checked)} />{" "}
-        Continue from the failed step, and keep the finished steps
-      </label>
-      {isChecked && (
+      {outputs?.names.map((name) => (
+        <Field key={name} name={outputField(name)} description={undefined} options={undefined} preset="" />
+      ))}
+      {gates.map(({ name, request }) => (
+        <label key={request} class="check">
+          <input type="checkbox" name="request" value={request} /> Also approve the gate {name}, with its default values
+        </label>
+      ))}
+      {offersFailedStep && (
         <label class="check">
-          <input type="checkbox" name="ignoreCleanup" /> Ignore cleanup that has run, because it has undone nothing
+          <input type="checkbox" name="fromFailedStep" /> Continue from the failed step, and keep the finished steps
         </label>
       )}
     </>
@@ -91,17 +93,21 @@ function FailedStepFields() {
 }
 
 /** Adds what the user entered in the dialog to the parameters of a verb. */
-function parametersOf({ parameters, outputs }: Verb, message: string, form: FormData): Verb["parameters"] {
+function parametersOf(
+  { action, parameters, outputs, gates }: Verb,
+  message: string,
+  form: FormData,
+): Verb["parameters"] {
+  const flags = ["fromFailedStep", ...overrides.map(({ name }) => name)].filter((name) => form.has(name));
+  const checked = Object.fromEntries(flags.map((name) => [name, true]));
   if (parameters?.skip && outputs) {
     const values = outputs.names.map((name) => [name, String(form.get(outputField(name)) ?? "")] as const);
     const outputParameters = Object.fromEntries(values.filter(([, value]) => value !== "" || !outputs.omitsEmpty));
-    return { skip: { ...parameters.skip, outputParameters, ...(message !== "" && { message }) } };
+    return { skip: { ...parameters.skip, ...checked, outputParameters, ...(message !== "" && { message }) } };
   }
 
-  if (form.has("fromFailedStep")) {
-    const override = form.has("ignoreCleanup") && { ignoreCleanup: true };
-    return { retry: { ...parameters?.retry, fromFailedStep: true, ...override } };
-  }
+  if (action === "Retry") return flags.length === 0 ? parameters : { retry: { ...parameters?.retry, ...checked } };
+  if (gates !== undefined) return { resume: { requests: form.getAll("request").map(String) } };
 
   if (message === "") return parameters;
   return parameters?.resume

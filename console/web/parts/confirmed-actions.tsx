@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { errorMessage } from "#util/error-message.ts";
+import { ApiError } from "../browser/api.ts";
 import type { Fetched } from "../live/fetched.ts";
 import { type Choice, SplitButton } from "./split-button.tsx";
 
@@ -21,6 +22,12 @@ export interface ConfirmedAction {
   readonly fields?: ComponentChildren;
   /** Predicts the effect for the form's checkboxes. The user cannot confirm while it is loading. */
   readonly preview?: (form: FormData) => Promise<ComponentChildren>;
+  /** Checkboxes that appear once the preview has failed with one of their reasons. */
+  readonly overrides?: readonly {
+    readonly name: string;
+    readonly label: string;
+    readonly reasons: readonly string[];
+  }[];
   /** Sends the request. It may return a message about the result. */
   readonly perform: (reason: string, form: FormData) => Promise<unknown>;
 }
@@ -81,13 +88,14 @@ interface ConfirmProps {
 }
 
 function Confirm({ action, subject, onClose }: ConfirmProps) {
-  const { label, description, isDestructive, asksForReason, fields, preview, perform } = action;
+  const { label, description, isDestructive, asksForReason, fields, preview, overrides = [], perform } = action;
   const dialog = useRef<HTMLDialogElement>(null);
   const result = useRef<string>(undefined);
   const [message, setMessage] = useState(action.reason ?? "");
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const [values, setValues] = useState(() => new FormData());
-  const effect = usePreview(preview, values);
+  const { effect, rejections } = usePreview(preview, values);
+  const offered = overrides.filter(({ reasons }) => reasons.some((reason) => rejections.includes(reason)));
   const error = state.error ?? effect?.error;
   const change = ({ target, currentTarget }: Event) => {
     // A text field changes when the user clicks the submit button, which another preview would disable.
@@ -126,6 +134,11 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
           </label>
         )}
         {fields}
+        {offered.map(({ name, label }) => (
+          <label key={name} class="check">
+            <input type="checkbox" name={name} /> {label}
+          </label>
+        ))}
         {preview !== undefined && error === undefined && (
           <div class="notice" aria-live="polite">
             {effect?.value ?? "Checking what will run…"}
@@ -153,15 +166,25 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
   );
 }
 
-/** Returns undefined until the preview for exactly these values has arrived. */
-function usePreview(preview: ConfirmedAction["preview"], values: FormData): Fetched<ComponentChildren> | undefined {
+interface Preview {
+  /** Undefined until the preview for exactly these values has arrived. */
+  readonly effect: Fetched<ComponentChildren> | undefined;
+  /** The reasons with which any preview has failed. */
+  readonly rejections: readonly unknown[];
+}
+
+function usePreview(preview: ConfirmedAction["preview"], values: FormData): Preview {
   const [results, setResults] = useState<ReadonlyMap<FormData, Fetched<ComponentChildren>>>(new Map());
+  const [rejections, setRejections] = useState<readonly unknown[]>([]);
   useEffect(() => {
     const done = (result: Fetched<ComponentChildren>) => setResults((before) => new Map(before).set(values, result));
     preview?.(values).then(
       (value) => done({ value }),
-      (error: unknown) => done({ error: errorMessage(error) }),
+      (error: unknown) => {
+        setRejections((before) => [...before, error instanceof ApiError && error.response.reason]);
+        done({ error: errorMessage(error) });
+      },
     );
   }, [values]);
-  return preview === undefined ? {} : results.get(values);
+  return { effect: preview === undefined ? {} : results.get(values), rejections };
 }

@@ -185,7 +185,7 @@ function ApproverList({ step, approval: { approvers, isLoading } }: Pick<Props, 
 
 /** Explains what happens if nobody approves a gate. */
 function Deadline({ job: { timesOutAt }, step: { gate, answers = {} } }: Pick<Props, "job" | "step">) {
-  const { deadline, restricted } = gate ?? {};
+  const { deadline, restricted, needsAnswer } = gate ?? {};
   if (timesOutAt < (parseTime(deadline) ?? Number.POSITIVE_INFINITY)) {
     return (
       <p>
@@ -198,7 +198,7 @@ function Deadline({ job: { timesOutAt }, step: { gate, answers = {} } }: Pick<Pr
 
   const time = <At time={deadline} withDate />;
   const values = Object.values(answers);
-  if (restricted || values.some((value) => value.default === undefined)) {
+  if (restricted || needsAnswer || values.some((value) => value.default === undefined)) {
     return <p>This gate fails on {time}, unless someone approves it.</p>;
   }
 

@@ -3,7 +3,6 @@ import { failsRun } from "#machines/work/derive.ts";
 import { listOf } from "#workflows/compile/field-error.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
 import { instanceKeys } from "#workflows/retry/retry-set.ts";
-import { hasRunAfter, mayUndoAnything, neededAgain } from "#workflows/retry/undone-jobs.ts";
 import type { AttemptPlan } from "./attempt.ts";
 
 /** Names the jobs that run again. By default, the list is short enough for a status. */
@@ -17,7 +16,6 @@ export function describeAttempt(attempt: AttemptPlan, maxNames?: number): string
   const warning = `the run will fail again, and dependent jobs can be skipped, unless you also retry ${listOf(left, maxNames)}`;
   return [
     describeReruns(attempt, maxNames),
-    ...cleanupWarning(attempt, maxNames),
     ...(failedItems ? describeItems(batches) : []),
     ...(fromFailedStep ? [describeSteps(steps, maxNames)] : []),
     ...(left.length > 0 ? [warning] : []),
@@ -33,32 +31,6 @@ export function atEveryDepth<T>(
     [...atEveryDepth(inner, entriesOf)].map(([id, value]) => [`${caller}/${id}`, value] as const),
   );
   return new Map([...entriesOf(attempt), ...nested]);
-}
-
-function cleanupWarning(attempt: AttemptPlan, maxNames?: number): string[] {
-  const pairs = possiblyUndone(attempt);
-  if (pairs.length === 0) return [];
-
-  const cleanups = listOf(new Set(pairs.map(({ cleanup }) => cleanup)), maxNames);
-  const kept = listOf(new Set(pairs.map(({ job }) => job)), maxNames);
-  return [
-    `the work of ${kept} is kept, but cleanup in ${cleanups} has already run and may have undone it (set undoes on cleanup jobs to repeat such work)`,
-  ];
-}
-
-/** Returns the jobs whose kept work is needed again after a cleanup job without `undoes`, at every depth. */
-function possiblyUndone(attempt: AttemptPlan, prefix = ""): { job: string; cleanup: string }[] {
-  const { context, nextJobs, keptCalls, keptBatches } = attempt;
-  const { plan, jobs, set } = context;
-  const idsOf = (id: string) => [id, ...instanceKeys(jobs, id)];
-  const isKept = (id: string) => idsOf(id).some((key) => nextJobs[key]?.phase === "Succeeded");
-  const isPartlyKept = (id: string) => idsOf(id).some((key) => keptCalls.has(key) || keptBatches.get(key));
-  const ownPairs = [...plan.jobs.values()].filter(mayUndoAnything).flatMap((cleanup) => {
-    const fullyKept = neededAgain(cleanup, context).filter(isKept);
-    const partial = [...set.keys()].filter((id) => isPartlyKept(id) && hasRunAfter(cleanup, id, jobs));
-    return [...fullyKept, ...partial].map((id) => ({ job: prefix + id, cleanup: prefix + cleanup.id }));
-  });
-  return [...ownPairs, ...[...keptCalls].flatMap(([caller, inner]) => possiblyUndone(inner, `${prefix}${caller}/`))];
 }
 
 function describeItems(batches: AttemptPlan["keptBatches"]): string[] {

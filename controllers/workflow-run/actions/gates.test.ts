@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { annotations } from "#api/labels.ts";
-import { runs } from "#api/resources.ts";
+import { runs, workflowRuns } from "#api/resources.ts";
 import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
 let fixture: ActionFixture;
@@ -185,6 +185,32 @@ test("a gate with a duration opens on time with its defaults, even while the run
   await fixture.plane.elapse(1000);
   expect(await stepOf("deploy")).toMatchObject({ phase: "Succeeded", outputs: { ok: "yes" } });
   expect(await stepOf("deploy", 1)).toMatchObject({ phase: "Waiting" });
+});
+
+test.each<[string, StepSpec["suspend"], string]>([
+  ["a pause", {}, "Succeeded"],
+  ["a question with a default answer", { message: "Deploy?", ...okByDefault }, "Succeeded"],
+  ["a question without outputs", { message: "Deploy?" }, "Failed"],
+  ["a question with an optional comment", { message: "Deploy?", outputs: { ok: { default: "" } } }, "Failed"],
+  ["a question without a default", ok, "Failed"],
+])("the deadline of %s", async (_, suspend, phase) => {
+  const steps = [gate("approve", { ...suspend, duration: "30s" }), { name: "go", run: "true" }];
+  await fixture.run("ci", { deploy: { "runs-on": "bash", steps } });
+  await fixture.plane.elapse(31_000);
+
+  expect(await stepOf("deploy")).toMatchObject({ phase, ...(phase === "Failed" && { reason: "ApprovalTimedOut" }) });
+  expect((await stepOf("deploy", 1))?.phase).toBe(phase === "Failed" ? "Skipped" : "Running");
+});
+
+test("a question in a run that started before 0.7.0 still opens at its deadline", async () => {
+  const ask = gate("approve", { message: "Deploy?", duration: "30s" });
+  await fixture.run("ci", { build: job(["s"]), deploy: { "runs-on": "bash", needs: "build", steps: [ask] } });
+  const status = { rulesVersion: null };
+  await fixture.plane.client.of(workflowRuns).patch({ name: "ci", namespace }, { status }, { subresource: "status" });
+  await fixture.finish("ci", "build", "s");
+  await fixture.plane.elapse(31_000);
+
+  expect(await stepOf("deploy")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a gate does not start waiting while the run is suspended", async () => {

@@ -1,4 +1,5 @@
 import { batchEntry } from "#api/batches/children.ts";
+import { describeContinuation } from "#api/workflows/continuation.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { LastAttempt } from "#machines/workflow-action/facts.ts";
 import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
@@ -10,6 +11,7 @@ import { bytesOf, freeBytes, freeBytesForInputs } from "../status/budget.ts";
 import type { AttemptContext } from "./attempt.ts";
 import { approvalRequestOf } from "./gates.ts";
 import { passedGates, selectedJobs, suppliedOutputs } from "./observe-skip.ts";
+import { possiblyUndone } from "./possibly-undone.ts";
 import type { ActionRequest } from "./request.ts";
 import { reusedArtifactFacts } from "./reused-artifacts.ts";
 
@@ -90,6 +92,21 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
       ...(result ? reusedArtifactFacts(result.attempt) : { reusedArtifacts: [], repeatCommand: "" }),
       outputs: suppliedOutputs(action.spec.skip?.outputParameters),
       freeBytes: freeBytes(snapshot.context.status),
+    };
+  },
+  LATER_EVENTS_SEEN(request) {
+    const { action, continuation, skipResult, now } = request;
+    const retryResult = request.retryResult();
+    const attempt = retryResult?.ok ? retryResult.attempt : skipResult?.attempt;
+    if (attempt === undefined) return undefined;
+
+    const { ignoreContinuation = false, ignoreCleanup = false } = { ...action.spec.retry, ...action.spec.skip };
+    return {
+      continuation: continuation && describeContinuation(continuation),
+      ignoreContinuation,
+      possiblyUndone: possiblyUndone(attempt),
+      ignoreCleanup,
+      now,
     };
   },
 };

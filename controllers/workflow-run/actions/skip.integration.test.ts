@@ -144,7 +144,7 @@ test.each([
 
 test.each([
   ["success()", "Cancelled"],
-  ["!cancelled()", "Cancelled"],
+  ["!cancelled() || needs.approve.result == 'failure'", "Cancelled"],
   ["!cancelled() && needs.approve.result == 'success'", "Cancelled"],
   ["!cancelled() && needs.approve.result != 'failure'", "Suspended"],
   ["!failure() && !cancelled() && needs.build.outputs.image == 'v2'", "Suspended"],

@@ -28,11 +28,33 @@ const rerun = (id: string) =>
 test.each<[string, "copy" | "upload", Partial<JobSpec>, RegExp]>([
   ["repeats an undone job", "copy", { undoes: "freeze" }, /4 jobs will run again \(freeze, [^;]*$/],
   ["keeps an undone job that is no longer needed", "upload", { undoes: "freeze" }, /again \(upload\)$/],
-  ["warns without undoes", "copy", {}, /the work of freeze is kept, but cleanup in thaw has already run/],
-  ["does not warn about a job that undoes nothing", "copy", { undoes: [] }, /3 jobs will run again [^;]*$/],
+  ["needs no undoes if the kept work is not needed", "upload", {}, /2 jobs will run again \(upload and thaw\)$/],
+  ["ignores a job that undoes nothing", "copy", { undoes: [] }, /3 jobs will run again [^;]*$/],
 ])("a Retry %s", async (_, failed, thaw, message) => {
   await failIn(failed, thaw);
   expect((await fixture.requestAction("ci", "Retry")).message).toMatch(message);
+});
+
+test.each(["Retry", "Skip"] as const)("without undoes, a %s keeps work only if the user insists", async (action) => {
+  await failIn("copy", { if: "failure()" });
+  const request = (more: object) =>
+    fixture.requestAction(
+      "ci",
+      action,
+      action === "Retry" ? { retry: more } : { skip: { nodeFieldSelector: "job=copy", ...more } },
+    );
+
+  expect(await request({})).toMatchObject({
+    reason: "CleanupHasRun",
+    message: expect.stringContaining("ignoreCleanup"),
+  });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
+  expect(await request({ ignoreCleanup: true })).toMatchObject({ reason: "ActionApplied" });
+});
+
+test("a job that runs only after a success is not taken for cleanup", async () => {
+  await failIn("upload", { if: "!failure() && !cancelled()" });
+  expect(await rerun("copy")).toMatchObject({ reason: "ActionApplied" });
 });
 
 test("a job stays undone after an attempt in which its cleanup job did not start", async () => {

@@ -217,7 +217,11 @@ test("a job that is replaced while its run is suspended releases the group", asy
   });
   await plane.elapse(60_000);
   await createInOrder("c");
-  expect((await listRuns()).map(({ status }) => status?.jobs?.a?.phase)).toEqual(["Succeeded", "Failed", "Suspended"]);
+  expect((await listRuns()).map(({ status }) => status?.jobs?.a?.phase)).toEqual([
+    "Succeeded",
+    "Cancelled",
+    "Suspended",
+  ]);
 });
 
 const inputs = { outer: {}, inner: {} };

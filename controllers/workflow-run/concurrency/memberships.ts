@@ -110,3 +110,7 @@ export const holdsGroup = (membership: ConcurrencyStatus | undefined): boolean =
 /** Returns why the member has to end, or undefined if it does not. */
 export const whySuperseded = (membership: ConcurrencyStatus | undefined): string | undefined =>
   membership?.phase === "Cancelled" || membership?.phase === "Cancelling" ? (membership.message ?? "") : undefined;
+
+/** Returns the reason of a member that has to end. A group without a name has an invalid expression. */
+export const rejectionReason = (membership: ConcurrencyStatus | undefined) =>
+  membership?.group ? (membership.reason ?? "Superseded") : "ExpressionFailed";

@@ -55,7 +55,7 @@ test.each<[string, number, JobSpec, (run: string) => Promise<unknown>]>([
 ])("%s behind %i calls is not retried", async (_, depth, innermost, decide) => {
   await decide(await startBelow(depth, innermost));
   await fixture.plane.elapse(5000);
-  expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
+  expect(await jobStatus()).toMatchObject({ phase: innermost === exclusive ? "Cancelled" : "Failed", attempt: 1 });
 });
 
 const store = (name: string, spec: WorkflowSpec) =>

@@ -1,4 +1,4 @@
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { FailureCause } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -49,8 +49,10 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
     const { status } = child;
     if (status === undefined || !hasEnded(status.phase) || awaitsNextAttempt(job, child)) return undefined;
 
-    const noRetry = hasOwnShutdown(status) || Object.values(status.jobs ?? {}).some(wasInterrupted);
-    return { ...status, succeeded: status.phase === "Succeeded", noRetry };
+    const jobs = Object.values(status.jobs ?? {});
+    const noRetry = hasOwnShutdown(status) || jobs.some(wasInterrupted);
+    const wasReplaced = (status.replaced === true || status.reason === "Superseded") && !jobs.some(hasFailed);
+    return { ...status, succeeded: status.phase === "Succeeded", noRetry, wasReplaced };
   },
 };
 
@@ -61,10 +63,10 @@ function waitOfCall({ metadata, status }: WorkflowRun): ChildProgress["wait"] {
   return { reason: wait.reason, message: clip(`WorkflowRun ${metadata.name}, ${wait.message}`) };
 }
 
+const hasFailed = (job: JobStatus): boolean => job.phase === "Failed" && isUnsuccessful(job);
+
 function failuresIn({ status }: WorkflowRun, relatives: readonly WorkflowRun[]): FailureCause[] {
-  const failed = Object.values(status?.jobs ?? {}).filter(
-    (job) => job.phase === "Failed" && isUnsuccessful(job) && job.instances === undefined,
-  );
+  const failed = Object.values(status?.jobs ?? {}).filter((job) => hasFailed(job) && job.instances === undefined);
   if (failed.length === 0) return [{ reason: status?.reason }];
   return failed.flatMap((job) => {
     const called = relatives.find(({ metadata }) => metadata.name === job.workflowRunName);

@@ -24,7 +24,7 @@ export interface NotBuilt {
 export type BuiltChild<T extends Child> = { readonly ok: true; readonly child: New<T> } | NotBuilt;
 
 export type ChildResult = Pick<WorkflowRunStatus, "reason" | "message" | "outputs"> &
-  Pick<JobStatus, "artifacts" | "noRetry"> & { readonly succeeded: boolean };
+  Pick<JobStatus, "artifacts" | "noRetry"> & { readonly succeeded: boolean; readonly wasReplaced?: boolean };
 
 /** A kind of object that does all the work of a job. */
 export interface ChildKind<T extends Child = Child> {

@@ -70,6 +70,7 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
       ...continuedMarker(context),
       ...retryFacts(context),
       ...(childFailures && { childFailures }),
+      ...(result.wasReplaced && { wasReplaced: true }),
     };
   },
   CHILD_ENDED(context) {

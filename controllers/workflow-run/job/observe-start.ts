@@ -6,8 +6,8 @@ import type { CannotStartReason } from "#machines/step/status.ts";
 import { parseTime } from "#util/time.ts";
 import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
 import { whyNotSelected } from "#workflows/reuse/selection.ts";
-import { memberOf, progressOfNeeds } from "#workflows/values/values.ts";
-import { holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
+import { followsReplacedJob, memberOf, progressOfNeeds } from "#workflows/values/values.ts";
+import { holdsGroup, rejectionReason, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
 import { isReusePending, whyNotCompared } from "./observe-reuse.ts";
@@ -55,9 +55,7 @@ export const queueObservers = {
     const message = whySuperseded(membership);
     if (message === undefined) return undefined;
 
-    // A group without a name has an invalid expression.
-    const reason = membership?.group ? (membership.reason ?? "Superseded") : "ExpressionFailed";
-    return { reason, message, ...continuedMarker(context), now };
+    return { reason: rejectionReason(membership), message, ...continuedMarker(context), now };
   },
   SUPERSEDED: ({ membership }: JobContext) => (whySuperseded(membership) === undefined ? undefined : {}),
   SLOTS_SEEN: (context: JobContext, { nextAttemptTime }: JobFields) => ({
@@ -77,9 +75,11 @@ export function observeIf(context: JobContext, findLeftOut: () => string | undef
   const { job, jobs, instance, runStop, isSuspended, now } = context;
   const isStopping = runStop?.hasCleanupJobs === true;
   // The condition applies to a matrix as a whole, and was true when the matrix started. It can be false after a Skip.
-  const result: ConditionResult = instance
-    ? { ok: true, holds: true }
-    : evaluateIf(job.if, () => ({ ok: true, values: jobValuesOf(context) }), progressOfNeeds(job, jobs, isStopping));
+  const evaluate = (isCancelled: boolean): ConditionResult =>
+    instance
+      ? { ok: true, holds: true }
+      : evaluateIf(job.if, () => ({ ok: true, values: jobValuesOf(context) }), progressOfNeeds(job, jobs, isCancelled));
+  const result = evaluate(isStopping);
   const dependencies = [...new Set([...job.needs, ...job.ancestors])].map((id) => {
     const { phase, continued } = memberOf(jobs, id) ?? newJob();
     return { id, phase, ...(continued && { continued }) };
@@ -90,6 +90,7 @@ export function observeIf(context: JobContext, findLeftOut: () => string | undef
     ...(!result.ok && continuedMarker(context)),
     ...(leftOut !== undefined && { leftOut }),
     dependencies,
+    ...(followsReplacedJob(job, jobs) && { valueIfCancelled: ifResult(job.if, evaluate(true)).value === true }),
     isSuspended,
     ...(whySuperseded(context.membership) !== undefined && { isRejectedByGroup: true }),
     now,

@@ -12,7 +12,7 @@ import { clip } from "#util/text.ts";
 import { parseTime } from "#util/time.ts";
 import { chainOf } from "#workflows/plan.ts";
 import { declaredAttemptMs } from "#workflows/runs/cleanup-time.ts";
-import { memberOf, progressOfNeeds } from "#workflows/values/values.ts";
+import { followsReplacedJob, memberOf, progressOfNeeds } from "#workflows/values/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateFlag, evaluateIf } from "../conditions.ts";
 import { shortMessage } from "../status/budget.ts";
@@ -74,7 +74,7 @@ function cleanupFacts(context: JobContext, { timedOutAt }: RunStop): Partial<Can
   const ends = needs.map(({ completionTime }) => parseTime(completionTime) ?? 0);
   return {
     ...(value !== undefined && { value }),
-    ...(evaluate(false) && { trueWithoutStop: true }),
+    ...(evaluate(false) && !followsReplacedJob(job, jobs) && { trueWithoutStop: true }),
     ...(timedOutAt !== undefined && jobCleanupClock(context, Math.max(timedOutAt, ...ends))),
   };
 }

@@ -13,7 +13,7 @@ import { writtenJobs } from "#workflows/reuse/selection.ts";
 import { storedSources } from "#workflows/source/source.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/values/outputs.ts";
 import { jobValues } from "#workflows/values/values.ts";
-import { whySuperseded } from "../concurrency/memberships.ts";
+import { rejectionReason, whySuperseded } from "../concurrency/memberships.ts";
 import { observeReuse, reuseStart, runsOf } from "../reuse/observe.ts";
 import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
 import { hasTimedOut, timeoutOf } from "./deadline.ts";
@@ -100,8 +100,10 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
   },
   REUSE_SEEN: observeReuse,
   SUPERSEDED({ now }, { concurrency }) {
-    const message = whySuperseded(concurrency?.find(({ job }) => job === undefined));
-    return message === undefined ? undefined : { message, now };
+    const membership = concurrency?.find(({ job }) => job === undefined);
+    const message = whySuperseded(membership);
+    const isReplaced = rejectionReason(membership) === "Superseded";
+    return message === undefined ? undefined : { message, ...(isReplaced && { isReplaced }), now };
   },
   JOBS_SUCCEEDED(context, status) {
     if (!hasSucceeded(status)) return undefined;

@@ -147,7 +147,7 @@ test("cleanup ends five minutes after a job was asked to end", async () => {
 
 test("a job that has not started has nothing to clean up, and a gate does not prompt", async () => {
   const gate: StepSpec = { name: "gate", if: "always()", suspend: {} };
-  await fixture.run("ci", { a: jobOf([{ ...gate, if: "success()" }, gate, when("clean", "always()")].slice(1)) });
+  await fixture.run("ci", { a: jobOf([gate, when("clean", "always() || steps.gate.outcome == 'failure'")]) });
   await fixture.requestAction("ci", "Stop");
   expect(await finishAll()).toEqual(["clean"]);
   expect(await phases()).toEqual(["gate Cancelled", "clean Succeeded"]);

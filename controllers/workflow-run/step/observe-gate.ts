@@ -1,5 +1,6 @@
 import { defaultGateMessage } from "#api/workflows/phases.ts";
 import { outdatedWarning } from "#api/workflows/reuse.ts";
+import { rulesVersionOf } from "#api/workflows/rules-version.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { stepGateMachine } from "#machines/step-gate/machine.ts";
 import { clip, maxMessageLength } from "#util/text.ts";
@@ -22,16 +23,19 @@ export const stepGateObservers: Observers<typeof stepGateMachine, StepContext<Ga
   },
   DUE(context) {
     const { run, root, step, now } = context;
-    const { durationMs, approvers } = step.work;
+    const { durationMs, approvers, isPause, outputs } = step.work;
     const restriction = approvers && {
       excludesSubmitter: approvers.excludeSubmitter === true,
       authorsAreKnown: authorsOf(run, root) !== undefined,
     };
+    const isTimedQuestion = durationMs !== undefined && !isPause && rulesVersionOf(run) > 1;
+    const defaults = [...outputs.values()].map((output) => output.default ?? null);
     const message = withWarning(messageOf(context), outdatedWarning((root ?? run).status));
     return {
       ...(durationMs !== undefined && { deadline: timestamp(now + durationMs) }),
       ...(message !== undefined && { message }),
       ...(restriction && { restriction }),
+      ...(isTimedQuestion && { question: { defaults } }),
       now,
     };
   },
@@ -40,8 +44,7 @@ export const stepGateObservers: Observers<typeof stepGateMachine, StepContext<Ga
     if (!hasPassed(parseTime(gate?.deadline))) return undefined;
 
     const result = gateOutputs(`${job.id}/${step.name}`, step.work.outputs);
-    const message = "the gate's duration has elapsed";
-    return result.ok ? { outputs: result.outputs, message, now } : { message: `${message}; ${result.message}`, now };
+    return { ...(result.ok && { outputs: result.outputs }), now };
   },
 };
 

@@ -34,6 +34,8 @@ interface GateSelection {
 export interface ResumeOptions extends ActionOptions, GateSelection {
   /** Values for the outputs of the selected gates. This option requires `gate` or `nodeFieldSelector`. */
   readonly outputs?: Readonly<Record<string, string>> | undefined;
+  /** Only ends the run's suspension, and approves no gate. */
+  readonly keepGates?: boolean | undefined;
   /** A comment, which the run keeps in its history. */
   readonly message?: string | undefined;
 }
@@ -44,8 +46,15 @@ export interface StopOptions extends ActionOptions, GateSelection {
   readonly message?: string | undefined;
 }
 
+interface AttemptOverrides {
+  /** Keeps finished work even if a cleanup step or job has run after it. Set it only if the cleanup has undone nothing. */
+  readonly ignoreCleanup?: boolean | undefined;
+  /** Continues even if a later run has reused this run. Jobs can then run a second time, with the old code. */
+  readonly ignoreContinuation?: boolean | undefined;
+}
+
 /** Options for retrying a WorkflowRun. Set at most one of `job`, `allJobs` and `nodeFieldSelector`. */
-export interface RetryOptions extends ActionOptions {
+export interface RetryOptions extends ActionOptions, AttemptOverrides {
   /**
    * Reruns this job or matrix instance, with the jobs that depend on it. Successful work is kept only with
    * `fromFailedStep`.
@@ -64,17 +73,12 @@ export interface RetryOptions extends ActionOptions {
    * possible.
    */
   readonly fromFailedStep?: boolean | undefined;
-  /**
-   * With `fromFailedStep`, continues even if a cleanup step or job has run. Set it only if the cleanup has undone
-   * nothing.
-   */
-  readonly ignoreCleanup?: boolean | undefined;
   /** New values for inputs. Jobs that use the changed inputs also run again. */
   readonly inputs?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** Options for skipping a job. */
-export interface SkipOptions extends ActionOptions {
+export interface SkipOptions extends ActionOptions, AttemptOverrides {
   /** Values for the job's outputs. Every declared output is required, except for a matrix instance. */
   readonly outputs?: Readonly<Record<string, string>> | undefined;
   /** The reason for skipping. */
@@ -138,6 +142,7 @@ function retryOf({
   failedItems,
   fromFailedStep,
   ignoreCleanup,
+  ignoreContinuation,
   inputs,
 }: RetryOptions) {
   if ([job, allJobs || undefined, nodeFieldSelector].filter((one) => one !== undefined).length > 1)
@@ -149,6 +154,7 @@ function retryOf({
     ...(failedItems && { failedItems }),
     ...(fromFailedStep && { fromFailedStep }),
     ...(ignoreCleanup && { ignoreCleanup }),
+    ...(ignoreContinuation && { ignoreContinuation }),
     ...(inputs && { inputs }),
   };
 }
@@ -183,18 +189,20 @@ export function actionClient(context: ClientContext): Pick<ActionClient, VerbMet
     suspendWorkflowRun: (name, options = {}) => act("Suspend", name, options),
     terminateWorkflowRun: (name, options = {}) => act("Terminate", name, options),
     async resumeWorkflowRun(name, options = {}) {
-      const { outputs: outputParameters, message } = options;
-      const resume = { ...selectionOf(options), ...withoutUndefined({ outputParameters, message }) };
-      return act("Resume", name, options, ["gate", "nodeFieldSelector", "outputs", "message"], { resume });
+      const { outputs: outputParameters, message, keepGates } = options;
+      const requests = keepGates ? [] : undefined;
+      const resume = { ...selectionOf(options), ...withoutUndefined({ outputParameters, message, requests }) };
+      return act("Resume", name, options, ["gate", "nodeFieldSelector", "outputs", "message", "keepGates"], { resume });
     },
     async stopWorkflowRun(name, options = {}) {
       const stop = { ...selectionOf(options), ...(options.message !== undefined && { message: options.message }) };
       return act("Stop", name, options, ["gate", "nodeFieldSelector", "message"], { stop });
     },
     async skipWorkflowJob(name, job, options = {}) {
-      const { outputs: outputParameters, message } = options;
-      const skip = { nodeFieldSelector: jobSelector(job), ...withoutUndefined({ outputParameters, message }) };
-      return act("Skip", name, options, ["outputs", "message"], { skip });
+      const { outputs: outputParameters, message, ignoreCleanup, ignoreContinuation } = options;
+      const settings = withoutUndefined({ outputParameters, message, ignoreCleanup, ignoreContinuation });
+      const skip = { nodeFieldSelector: jobSelector(job), ...settings };
+      return act("Skip", name, options, ["outputs", "message", "ignoreCleanup", "ignoreContinuation"], { skip });
     },
     async retryWorkflowRun(name, options = {}) {
       const extraOptionNames = [
@@ -205,6 +213,7 @@ export function actionClient(context: ClientContext): Pick<ActionClient, VerbMet
         "failedItems",
         "fromFailedStep",
         "ignoreCleanup",
+        "ignoreContinuation",
         "inputs",
       ];
       return act("Retry", name, options, extraOptionNames, { retry: retryOf(options) });

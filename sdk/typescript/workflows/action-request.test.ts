@@ -113,6 +113,8 @@ const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = 
   ApprovalDenied: ["PermissionDenied", 403],
   NothingToStop: ["InvalidArgument", 400],
   NothingToSkip: ["InvalidArgument", 400],
+  WorkflowContinued: ["FailedPrecondition", 409],
+  CleanupHasRun: ["FailedPrecondition", 409],
   CannotSkipJob: ["FailedPrecondition", 409],
   NothingToRetry: ["InvalidArgument", 400],
   InvalidNodeFieldSelector: ["InvalidArgument", 400],

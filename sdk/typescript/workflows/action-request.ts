@@ -39,6 +39,8 @@ const codes: Readonly<Record<ActionFailureReason, ActionErrorCode>> = {
   WorkflowNotCompleted: "FailedPrecondition",
   CannotSkipJob: "FailedPrecondition",
   CannotContinueJob: "FailedPrecondition",
+  WorkflowContinued: "FailedPrecondition",
+  CleanupHasRun: "FailedPrecondition",
   ArtifactMissing: "FailedPrecondition",
   ArtifactExpired: "FailedPrecondition",
   NameCollision: "FailedPrecondition",

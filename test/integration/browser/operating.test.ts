@@ -2,6 +2,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import type { Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { bashRun, bashRuntime, namespace, workflowRun } from "#test/integration/support/cluster.ts";
@@ -101,7 +102,6 @@ test("a Retry names the jobs that it repeats, and can continue from the failed s
   const dialog = page.getByRole("dialog");
   await dialog.getByText("2 jobs will run again (load and report)").waitFor();
   await dialog.getByLabel("Continue from the failed step").check();
-  await dialog.getByLabel("Ignore cleanup").check();
   await dialog.getByText("continues from load/put").waitFor();
   await button(dialog, "Retry").click();
   await dialog.waitFor({ state: "detached" });
@@ -109,6 +109,41 @@ test("a Retry names the jobs that it repeats, and can continue from the failed s
   expect(await readFile(count, "utf8")).toBe("once\n");
   await page.getByRole("link", { name: "Overview" }).click();
   await region(page, "Activity").getByText("Retry from the failed step by").waitFor();
+});
+
+test("a Retry after a cleanup job explains the risk, and offers to ignore the cleanup", async () => {
+  const copy = job(["freeze"], { run: `test ${expression("run.attempt")} = 2` });
+  const thaw = { ...job(["copy"], { run: "true" }), if: "always()" };
+  await fixture.cluster.create(workflowRuns, workflowRun("backup", { freeze: job([], { run: "true" }), copy, thaw }));
+  await fixture.cluster.workflowFinished("backup");
+  const page = await open("workflowruns/backup");
+  await button(page, "Retry").click();
+
+  const dialog = page.getByRole("dialog");
+  await dialog.getByText("cleanup in thaw has already run").waitFor();
+  await dialog.getByLabel("Ignore cleanup").check();
+  await dialog.getByText("2 jobs will run again").waitFor();
+  await button(dialog, "Retry").click();
+  await succeeded("backup");
+});
+
+test("a Resume of a suspended run opens only the gates that the user has selected", async () => {
+  const { cluster } = fixture;
+  const gated = job([], { name: "ask", suspend: {} });
+  await cluster.create(workflowRuns, workflowRun("held", { staging: gated, prod: gated }));
+  const phases = ({ status }: WorkflowRun) =>
+    [status?.phase, status?.jobs?.staging?.phase, status?.jobs?.prod?.phase].join();
+  await cluster.until(workflowRuns, "held", (run) => phases(run) === "Running,Suspended,Suspended");
+  const page = await open("workflowruns/held");
+  const dialog = page.getByRole("dialog");
+  await button(page, "Suspend").click();
+  await button(dialog, "Suspend").click();
+
+  await button(page, "Resume").click();
+  await dialog.getByLabel("Also approve the gate staging/ask").check();
+  expect(await dialog.getByLabel("Also approve the gate prod/ask").isChecked()).toBe(false);
+  await button(dialog, "Resume").click();
+  await cluster.until(workflowRuns, "held", (run) => phases(run) === "Running,Succeeded,Suspended");
 });
 
 test("a failed call is skipped with the outputs that its Workflow declares", async () => {

@@ -47,10 +47,17 @@ export function* generateCases(seed: number): Generator<AttemptCase> {
       generateRequest(random, finished),
     );
     requests.push(...finished.requests);
-    for (const request of new Map(requests.map((each) => [JSON.stringify(each), each])).values())
-      yield { ...request, ...context, verdict: judge(finished, objects, request) };
+    for (const request of new Map(requests.map((each) => [JSON.stringify(each), each])).values()) {
+      const verdict = judge(finished, objects, request);
+      yield { ...(continuation ? insisting(request) : request), ...context, verdict };
+      if (continuation && verdict.reasons.length === 0)
+        yield { ...request, ...context, verdict: { reasons: ["WorkflowContinued"] } };
+    }
   }
 }
+
+const insisting = ({ retry, skip }: Request): Request =>
+  skip ? { skip: { ...skip, ignoreContinuation: true } } : { retry: { ...retry, ignoreContinuation: true } };
 
 const laterRun = (isTrial: boolean, leavesOutJob: boolean): WorkflowRun => ({
   metadata: { name: "later", uid: "later-uid" },
@@ -134,22 +141,24 @@ export function changeNotice(changed: readonly string[], { spec, status }: Workf
 function checkDescription(
   message: string,
   headline: string,
-  { verdict, retry, changedTemplates, continuation, objects }: AttemptCase,
+  { verdict, retry, changedTemplates, objects }: AttemptCase,
 ): void {
   const description = describeNextAttempt(required(verdict.attempt), retry);
   // A status names at most 20 jobs.
   if (/\b([2-9]\d) jobs will run again/.test(description)) return;
 
-  const trial = continuation?.status?.reuse ? "a trial without report" : "a trial";
-  const outcome = continuation?.spec.trial ? `${trial}, Succeeded` : "Pending";
-  const warning = `; WorkflowRun later (${outcome}) has already continued this run, so its work may be done twice`;
-  const changes = changeNotice(changedTemplates, objects.run);
-  const isTakenOver = continuation !== undefined && !continuation.spec.trial;
-  const notice = (continuation ? warning : "") + (isTakenOver ? changes.replace(/ \(to continue .*/, "") : changes);
+  const notice = changeNotice(changedTemplates, objects.run);
   expect(wordsOf(message), message).toEqual(wordsOf(`WorkflowRun ci ${headline}: ${description}${notice}`));
 }
 
-function checkRejection({ finished, objects, verdict }: AttemptCase, reason: string | undefined, message: string) {
+function checkRejection(testCase: AttemptCase, reason: string | undefined, message: string) {
+  const { finished, objects, verdict, continuation } = testCase;
+  if (reason === "WorkflowContinued") {
+    const trial = continuation?.status?.reuse ? "a trial without report" : "a trial";
+    const outcome = continuation?.spec.trial ? `${trial}, Succeeded` : "Pending";
+    expect(message).toContain(`WorkflowRun later (${outcome}) has already continued this run`);
+  }
+
   if (reason === "ArtifactExpired" && verdict.lostArtifacts) {
     const command = `krt workflow retry ci -n ${namespace} ${repeatOptions(finished, objects, verdict)}`;
     const messages = verdict.lostArtifacts.map(

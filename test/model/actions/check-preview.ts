@@ -17,7 +17,8 @@ import { namespace, now } from "./stored-objects.ts";
 export async function checkPreview(random: RandomStream, testCase: AttemptCase): Promise<void> {
   const { retry = {}, skip, verdict } = testCase;
   const { client, changed, name } = clusterOf(random, testCase);
-  const target = await readRetryTarget("ci", testCase.retry, { client, namespace });
+  const read = await readRetryTarget("ci", testCase.retry, { client, namespace });
+  const target = { ...read, continuation: testCase.continuation };
   const { reason, message = "" } = skip ? previewSkip(target, skip, now) : previewRetry(target, retry, now);
 
   if (verdict.reasons.length > 0) {

@@ -5,6 +5,7 @@
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { RandomStream } from "#test/simulation/random-stream.ts";
+import { clarifyWork } from "#test/workflows/generator/clear-work.ts";
 import { addGitSources } from "#test/workflows/generator/git.ts";
 import { declaredInputs } from "#test/workflows/generator/inputs.ts";
 import type { Program } from "#test/workflows/generator/program.ts";
@@ -65,6 +66,7 @@ export function generateGraph(random: RandomStream, isSmall: boolean): Program {
   const { actions, workflows } = context;
   const program = { actions, workflows, run: { workflowRef: { name }, inputs: { text: "red" } } };
   addGitSources(random, program, ["bash"]);
+  clarifyWork(random, program);
   return program;
 }
 

@@ -68,7 +68,9 @@ function stoppedGates(turn: number, random: RandomStream): Shape {
   const jobs = {
     build: job([], [{ id: "one", run: `sim lasts ${byTurn(turn, [0, 0, 0, 2000])}` }]),
     ask: job(["build"], [gate({ ...approvers })], { strategy, ...(turn % 4 === 0 && { if: "run.attempt == 1" }) }),
-    deploy: job(["ask"], [fails], { if: approvers ? "always()" : "!failure()" }),
+    deploy: job(["ask"], [fails], {
+      if: approvers ? "always() || needs.ask.result == 'failure'" : "!failure() && !cancelled()",
+    }),
     publish: job(["deploy"], [succeeds]),
     report: job(["ask", "deploy"], [succeeds], { if: "!failure() && !cancelled()" }),
   };

@@ -2,7 +2,7 @@ import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { type JobMatrixEvent, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
 import { instancesSeen, withFailFast } from "../samples/job-matrix.ts";
 import { arranged, type Scenario } from "./arranged.ts";
-import { arrangeNeeds, jobScenarios } from "./shared-scenarios.ts";
+import { arrangeNeeds, jobScenarios, newer, replaceable } from "./shared-scenarios.ts";
 import { job, step, WorkflowFixture } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
@@ -15,6 +15,7 @@ const expand: JobMatrixEvent = { type: "MATRIX_RESOLVED", instances: 2, now };
 const running = instancesSeen({ phase: "Running" });
 const succeeded = { ...instancesSeen({ phase: "Succeeded" }), outputs: {} };
 const failed = instancesSeen({ phase: "Failed" });
+const replaced = instancesSeen({ phase: "Cancelled", reason: "Superseded" });
 const failedFast = withFailFast({ phase: "Failed" });
 const cancelled: JobMatrixEvent = { ...instancesSeen({ phase: "Cancelled" }), ending: { reason: "TimedOut", message } };
 const cannotStart: JobMatrixEvent = { type: "CANNOT_START", reason: "ExpressionFailed", message, now };
@@ -49,6 +50,12 @@ export const jobMatrixArrangements = arranged<WorkflowFixture, JobMatrixEvent>({
       [expand],
     ),
     scenario(
+      "a matrix whose instances are replaced",
+      { jobs: { build: { ...replaceable, strategy: matrix([1, 2]) }, newer } },
+      [expand],
+      [replaced],
+    ),
+    scenario(
       "an empty matrix with allow-empty",
       { jobs: { build: job([step("test")], { strategy: { ...matrix([]), "allow-empty": true } }) } },
       [{ type: "MATRIX_RESOLVED", instances: 0, now }],
@@ -81,7 +88,7 @@ export const jobMatrixArrangements = arranged<WorkflowFixture, JobMatrixEvent>({
       await fixture.succeed("first", "test");
     },
     async INSTANCES_SEEN(fixture, event) {
-      if (event === running) return;
+      if (event === running || event === replaced) return;
       if (event === failedFast) {
         await fixture.hasChild("build.1", "test");
         await fixture.fail("build.0", "test");

@@ -7,7 +7,7 @@ import { type JobWorkflowEvent, type JobWorkflowSnapshot, restoreJobWorkflow } f
 import { timestamp } from "#util/time.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { arrangeNeeds, arrangeQueue, jobScenarios } from "./shared-scenarios.ts";
+import { arrangeNeeds, arrangeQueue, jobScenarios, replaceable } from "./shared-scenarios.ts";
 import { job, step, WorkflowFixture } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
@@ -21,6 +21,7 @@ const cannotStart: JobWorkflowEvent = { type: "CANNOT_START", reason: "Expressio
 const childSeen: JobWorkflowEvent = { type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z" };
 const succeeded: JobWorkflowEvent = { type: "CHILD_SUCCEEDED", now };
 const failed: JobWorkflowEvent = { type: "CHILD_FAILED", reason: "JobFailed", message, now };
+const replaced: JobWorkflowEvent = { ...failed, wasReplaced: true };
 const ended: JobWorkflowEvent = { type: "CHILD_ENDED", now };
 const missing: JobWorkflowEvent = { type: "CHILD_MISSING", now };
 const taken: JobWorkflowEvent = { type: "NAME_TAKEN", workflowRunName: "ci-build-5e6f7a8b", message, now };
@@ -52,6 +53,8 @@ interface ScenarioOptions {
   readonly name: string;
   readonly spec: WorkflowRunSpec;
   readonly namesExhausted?: JobStatus;
+  /** The group of the called Workflow. */
+  readonly concurrency?: JobSpec["concurrency"];
   readonly events: (snapshot: AnyMachineSnapshot) => JobWorkflowEvent[];
   readonly follows?: (snapshot: AnyMachineSnapshot, event: JobWorkflowEvent) => JobWorkflowEvent | undefined;
 }
@@ -83,6 +86,7 @@ function scenario({
   name,
   spec,
   namesExhausted,
+  concurrency,
   ...settings
 }: ScenarioOptions): Scenario<CallFixture, JobWorkflowEvent> {
   return {
@@ -91,7 +95,11 @@ function scenario({
     events: settings.events,
     follows: settings.follows ?? follows,
     async build() {
-      const inner = { inputs: { x: {} }, jobs: { inner: job([step("test")]) } };
+      const inner = {
+        inputs: { x: {} },
+        ...(concurrency !== undefined && { concurrency }),
+        jobs: { inner: job([step("test")]) },
+      };
       const fixture = new CallFixture({ spec, workflows: { inner } }, ({ status }) => {
         return status?.jobs?.[subject]?.phase ?? "Waiting";
       });
@@ -127,6 +135,12 @@ export const jobWorkflowArrangements = arranged<CallFixture, JobWorkflowEvent>({
       hasNeighbours: true,
     },
     scenario({ name: "a job that is a Workflow", spec: { jobs: { build: call() }, timeout }, events }),
+    scenario({
+      name: "a job whose called run is replaced",
+      spec: { jobs: { build: call() } },
+      concurrency: replaceable.concurrency,
+      events: ({ value }) => (value === "Running" ? [replaced] : value === "Waiting" ? [ready] : []),
+    }),
     scenario({
       name: "a job that stops before it has recorded its child",
       spec: { jobs: { build: call() }, timeout: "500ms" },
@@ -195,7 +209,16 @@ export const jobWorkflowArrangements = arranged<CallFixture, JobWorkflowEvent>({
     },
     CHILD_SEEN: noAction, // after a while
     CHILD_SUCCEEDED: (fixture) => fixture.setInner({ phase: "Succeeded" }),
-    CHILD_FAILED: (fixture) => fixture.setInner({ phase: "Failed", reason: "ExitNonZero", message }),
+    async CHILD_FAILED(fixture, { wasReplaced }) {
+      if (!wasReplaced) return fixture.setInner({ phase: "Failed", reason: "ExitNonZero", message });
+
+      await fixture.setInner({ phase: "Running" });
+      const spec = { jobs: { newer: replaceable } };
+      await fixture.plane.create(workflowRuns, { metadata: { name: "newer", namespace }, spec });
+      const child = await fixture.childName();
+      await fixture.until(async () => (await fixture.plane.find(workflowRuns, child))?.status?.phase === "Stopping");
+      await fixture.setInner({ phase: "Cancelled", reason: "Cancelled", message });
+    },
     CHILD_ENDED: (fixture) => fixture.setInner({ phase: "Cancelled", reason: "Cancelled", message }),
     async CHILD_MISSING(fixture) {
       await fixture.deleteChild(workflowRuns, await fixture.childName());

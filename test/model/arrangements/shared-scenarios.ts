@@ -38,6 +38,9 @@ type FixtureClass<S> = new (...args: ConstructorParameters<typeof WorkflowFixtur
 
 const first = job([step("test")]);
 const exclusive = { group: "deploy", "cancel-in-progress": true };
+/** Jobs join a group in the order of their IDs, so `newer` replaces `build` and `first` before they start. */
+export const replaceable = { ...first, concurrency: exclusive };
+export const newer = replaceable;
 const githubJob = job([{ id: "test", github: { step: { run: "true" } } }], { github: {} });
 export const calledWorkflows: Readonly<Record<string, WorkflowSpec>> = {
   inner: { inputs: { x: {} }, jobs: { inner: first } },
@@ -121,6 +124,11 @@ export function jobScenarios<S extends WorkflowFixture>(
     scenario("a job whose dependency fails", failedNeed, needing),
     scenario("a waiting job of a run that times out", cancel, needing),
     scenario("a job whose condition is false", { ...trueIf, value: false }, run({ if: "false" })),
+    scenario(
+      "a job whose dependency is replaced",
+      { ...trueIf, checksStatus: true, valueIfCancelled: false },
+      { spec: { jobs: { first: replaceable, newer, build: { ...build, needs: ["first"], if: "!cancelled()" } } } },
+    ),
     scenario("a job whose condition is invalid", invalidIf, run({ if: "fromJSON('{')" })),
     scenario("a job that a user skips", skipRequested, run({ if: "fromJSON('{')" })),
     ...adoptions.map((event) => scenario("a job that is adopted", event, run({}, { reuse }))),
@@ -147,6 +155,11 @@ export function jobScenarios<S extends WorkflowFixture>(
       run({ concurrency: { group: "deploy" } }, { parallelism: 1 }),
     ),
     scenario("a job with an invalid group", groupRejected, run({ concurrency: { group: "${{ fromJSON('{') }}" } })),
+    scenario(
+      "a waiting job that is replaced",
+      { ...groupRejected, reason: "Superseded" },
+      { spec: { jobs: { build: { ...build, concurrency: exclusive }, newer } } },
+    ),
     scenario(
       "a stopping job that is replaced",
       { type: "SUPERSEDED" },

@@ -9,7 +9,7 @@ const now = 1_751_803_200_000;
 const message = "text for people";
 
 const start: StepGateEvent = { type: "DUE", now };
-const elapsed = { type: "DEADLINE_PASSED", message, now } as const;
+const elapsed = { type: "DEADLINE_PASSED", now } as const;
 
 /** The gate `test`, before another step. */
 function scenario(
@@ -50,7 +50,7 @@ export const stepGateArrangements = arranged<WorkflowFixture, StepGateEvent>({
     scenario(
       "a gate with a time, and with an output that has no value then",
       { suspend: { duration: "10s", outputs: { ok: {} } } },
-      { Waiting: [start], Suspended: [elapsed] },
+      { Waiting: [{ ...start, question: { defaults: [null] } }], Suspended: [elapsed] },
     ),
     scenario(
       "a gate whose message has no value",
@@ -61,7 +61,9 @@ export const stepGateArrangements = arranged<WorkflowFixture, StepGateEvent>({
       "a gate with approvers",
       { suspend: { duration: "10s", approvers: { users: ["ann"] } } },
       {
-        Waiting: [{ ...start, restriction: { excludesSubmitter: false, authorsAreKnown: false } }],
+        Waiting: [
+          { ...start, restriction: { excludesSubmitter: false, authorsAreKnown: false }, question: { defaults: [] } },
+        ],
         Suspended: [{ ...elapsed, outputs: {} }],
       },
     ),

@@ -89,6 +89,7 @@ class WorkflowActionFixture implements Fixture {
     isNested,
     lostWorkflow,
     hasShell,
+    isContinued,
     workflow: definition = workflow,
   }: RequestCase): Promise<void> {
     const { plane } = this;
@@ -107,6 +108,11 @@ class WorkflowActionFixture implements Fixture {
       const { workspace, session } = shellIn(run);
       await plane.create(persistentWorkspaces, workspace, workspace.status);
       await plane.create(runs, session);
+    }
+
+    if (isContinued) {
+      const reuse = { name: "ci", uid: run.metadata.uid };
+      await plane.create(workflowRuns, { metadata: { name: "later", namespace }, spec: { ...spec, reuse } });
     }
 
     if (lostWorkflow || isNested) return;
@@ -232,6 +238,7 @@ export const workflowActionArrangements = arranged<WorkflowActionFixture, Workfl
     INPUTS_INVALID: reconcile,
     RETRY_PLANNED: reconcile,
     SKIP_PLANNED: reconcile,
+    LATER_EVENTS_SEEN: reconcile,
     ARCHIVE_UNAVAILABLE: reconcile,
     ARCHIVE_SEEN: reconcile,
     RUN_RECREATED: reconcile,

@@ -1,11 +1,9 @@
 /** How the result and the preview of a Retry or a Skip describe the next attempt. */
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { RetrySpec } from "#test/workflows/generator/retry.ts";
-import { hasStatusFunction } from "#test/workflows/interpreter/expressions.ts";
-import { dependenciesOf, isUnfinished, required, type StoredRun } from "#test/workflows/interpreter/state.ts";
-import { isUndone, undoneAndNeeded } from "#test/workflows/interpreter/undone.ts";
+import { isUnfinished, required } from "#test/workflows/interpreter/state.ts";
 import { listOf } from "#util/list-of.ts";
-import { type NextAttempt, type NextJob, reopenedJobs } from "./next-attempt.ts";
+import type { NextAttempt, NextJob } from "./next-attempt.ts";
 
 const list = (names: Iterable<string>) => listOf(new Set(names), Number.POSITIVE_INFINITY);
 
@@ -23,14 +21,11 @@ export function describeNextAttempt(attempt: NextAttempt, { failedItems, fromFai
   const running = reopened.filter(({ keptCall }) => !keptCall).map(({ path }) => path);
   const count = running.length === 1 ? "1 job" : `${running.length} jobs`;
   const removed = removedInstances(attempt);
-  const undone = possiblyUndone(attempt);
   const left = attempt.jobs.filter(({ fate, last }) => fate === "kept" && isUnfinished(required(last)));
 
   return [
     running.length > 0 ? `${count} will run again (${list(running)})` : "no jobs will run again",
     removed.length > 0 && `no longer in the matrix: ${list(removed)}`,
-    undone.length > 0 &&
-      `the work of ${list(undone.map(({ job }) => job))} is kept, but cleanup in ${list(undone.map(({ cleanup }) => cleanup))} has already run and may have undone it (set undoes on cleanup jobs to repeat such work)`,
     ...(failedItems ? describeItems(reopened) : []),
     fromFailedStep && describeSteps(reopened),
     left.length > 0 &&
@@ -47,36 +42,6 @@ function removedInstances({ old, jobs }: NextAttempt): string[] {
       ? []
       : (job.instances ?? []).flatMap((each, index) => (remaining.has(each) ? [] : `${id}.${index}`)),
   );
-}
-
-/** Follows the last paragraph of "Undone jobs", by assuming that a cleanup job undoes all of its dependencies. */
-function possiblyUndone(attempt: NextAttempt, prefix = ""): { job: string; cleanup: string }[] {
-  const { old, next, jobs } = attempt;
-  const { workflow } = old;
-  const reopened = reopenedJobs(attempt).map(([id]) => id);
-  const has = (id: string, test: (job: NextJob) => unknown) => jobs.some((each) => each.job === id && test(each));
-  const hasKeptSuccess = (id: string) =>
-    next.jobs.get(id)?.phase === "Succeeded" ||
-    has(id, ({ fate, last }) => fate === "kept" && last?.phase === "Succeeded");
-
-  const own = Object.entries(workflow.jobs).flatMap(([cleanup, spec]) => {
-    if (spec.undoes !== undefined || !hasStatusFunction(spec.if)) return [];
-
-    const specs = Object.entries(workflow.jobs).map(([id, job]) => [
-      id,
-      { ...job, undoes: id === cleanup ? dependenciesOf(workflow, id) : [] },
-    ]);
-    const assumed: StoredRun = {
-      ...next,
-      workflow: { ...workflow, jobs: Object.fromEntries(specs) },
-      history: old.history,
-      jobs: new Map([...old.jobs, ...next.jobs]),
-    };
-    const whole = undoneAndNeeded(assumed, reopened, new Set()).filter(hasKeptSuccess);
-    const partly = reopened.filter((id) => has(id, (job) => job.keptCall || job.keepsBatch) && isUndone(assumed, id));
-    return [...whole, ...partly].map((id) => ({ job: prefix + id, cleanup: prefix + cleanup }));
-  });
-  return [...own, ...jobs.flatMap(({ id, keptCall }) => (keptCall ? possiblyUndone(keptCall, `${prefix}${id}/`) : []))];
 }
 
 function describeItems(reopened: readonly PlacedJob[]): (string | false)[] {

@@ -6,6 +6,7 @@ import { matchesGlob } from "node:path";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Program } from "#test/workflows/generator/program.ts";
 import { anyStepRan } from "#test/workflows/interpreter/failed-step.ts";
+import { keepsPossiblyUndoneWork } from "#test/workflows/interpreter/possibly-undone.ts";
 import { applyRetry } from "#test/workflows/interpreter/retry.ts";
 import { downloadsOf } from "#test/workflows/interpreter/script.ts";
 import { applySkip } from "#test/workflows/interpreter/skip.ts";
@@ -77,11 +78,19 @@ export function judge(run: FinishedRun, objects: StoredObjects, { retry = {}, sk
   const lostArtifacts = lostArtifactsOf(program, attempt, objects);
   const isMissing = lacksRun(attempt) || searchesAdoptedCall(program, attempt);
   const reasons = isMissing ? ["ArtifactMissing"] : lostArtifacts.length > 0 ? ["ArtifactExpired"] : [];
-  return {
-    reasons: [...reasons, ...(continuesBesideSession(attempt) ? ["CannotContinueJob"] : [])],
-    attempt,
-    lostArtifacts,
-  };
+  if (continuesBesideSession(attempt)) reasons.push("CannotContinueJob");
+
+  forgetLostBatches(attempt);
+  if (!(skip ?? retry).ignoreCleanup && keepsPossiblyUndoneWork(old, next)) reasons.push("CleanupHasRun");
+  return { reasons, attempt, lostArtifacts };
+}
+
+/** The interpreter does not know that a Batch was deleted or cancelled. */
+function forgetLostBatches({ next, jobs }: NextAttempt): void {
+  for (const { job, matrix, keepsBatch, keptCall } of jobs) {
+    if (!keepsBatch) next.continuedBatches.delete(instanceKey(job, matrix));
+    if (keptCall) forgetLostBatches(keptCall);
+  }
 }
 
 const continuesBesideSession = ({ jobs }: NextAttempt): boolean =>

@@ -143,6 +143,7 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     if (bad && !checksStatus)
       return ["Skipped", "NeedsNotSucceeded", `it depends on job ${bad.id}, which ended as ${bad.phase}`];
     if (value === false) return ["Skipped", "ConditionNotMet", message];
+    if (value && field(event, "valueIfCancelled") === false) return ["Skipped", "ConditionNotMet"];
     if (leftOut !== undefined) return ["Skipped", "LeftOut", leftOut];
     if (waitsForResume && isSuspended && !field(event, "isRejectedByGroup")) return ["stays"];
     return value ? undefined : ["Failed", "ExpressionFailed", message];
@@ -150,7 +151,7 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
   GROUP_NOT_HELD: () => ["stays"],
   GROUP_REJECTED(_, event) {
     const { reason, message } = event as EventOf<"GROUP_REJECTED">;
-    return ["Failed", reason, message];
+    return [reason === "Superseded" ? "Cancelled" : "Failed", reason, message];
   },
   SOURCE_FAILED(_, event) {
     const { receivesFiles, readsCommit, expectsFailure, hasCheckout, message } = event as EventOf<"SOURCE_FAILED">;

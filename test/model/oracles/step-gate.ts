@@ -1,8 +1,13 @@
 import { jsonEqual, propertiesOf } from "#util/json.ts";
-import { always, claims, common, field, has, type Oracle } from "./oracle.ts";
+import { always, claims, common, field, has, type Move, type Oracle } from "./oracle.ts";
 import { deciding, resettable, stepDecisions } from "./shared-decisions.ts";
 
 const terminal = ["Succeeded", "Failed", "Cancelled", "Skipped"];
+
+function lacksDefault(event: Move["event"]): boolean {
+  const { defaults } = propertiesOf(field(event, "question"));
+  return Array.isArray(defaults) && (defaults.includes(null) || defaults.join("") === "");
+}
 
 const stepGateRules: Oracle = {
   terminal,
@@ -26,6 +31,8 @@ const stepGateRules: Oracle = {
       "a gate with approvers is marked while it waits":
         after.phase !== "Suspended" ||
         Boolean(field(move.event, "restriction")) === Boolean(propertiesOf(after.gate).restricted),
+      "a question needs an answer, unless its defaults are complete and not all empty":
+        after.phase !== "Suspended" || lacksDefault(move.event) === Boolean(propertiesOf(after.gate).needsAnswer),
       "an approval names its user":
         move.event.type !== "RESUME" || propertiesOf(after.gate).approvedBy === field(move.event, "user"),
       "a gate keeps its name": before.name === after.name,
@@ -45,12 +52,10 @@ export const stepGateOracle = deciding(
       jsonEqual(field(event, "restriction"), { excludesSubmitter: true, authorsAreKnown: false })
         ? ["Failed", "SubmitterUnknown"]
         : ["Suspended", "WaitsForResume"],
-    DEADLINE_PASSED: (before, event) =>
-      propertiesOf(before.gate).restricted
-        ? ["Failed", "ApprovalTimedOut"]
-        : field(event, "outputs")
-          ? ["Succeeded"]
-          : ["Failed", "InvalidOutputParameters"],
+    DEADLINE_PASSED(before, event) {
+      const { restricted, needsAnswer } = propertiesOf(before.gate);
+      return restricted || needsAnswer || !field(event, "outputs") ? ["Failed", "ApprovalTimedOut"] : ["Succeeded"];
+    },
   },
   stepGateRules,
 );

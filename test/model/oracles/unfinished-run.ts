@@ -201,6 +201,7 @@ function whatWaits({ heldBy, waitingBelow }: WaitingRun, { shutdown, isPending }
 
 function whyDenied({ authors }: WaitingRun, gate: WaitingGate, { metadata, spec }: WorkflowAction): string | undefined {
   const isReviewed = spec.resume?.requests?.some((request) => matchesSelector(request, fieldsOf(gate))) ?? true;
+  if (spec.resume?.requests?.length === 0) return "the Resume keeps all gates waiting";
   if (!isReviewed) return "its current request is not in spec.resume.requests; review the run again";
 
   const { approvers, duration } = gate.spec;

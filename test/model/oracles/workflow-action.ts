@@ -115,6 +115,10 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     if (!neededArtifacts.every(isAvailable)) return "ArtifactMissing";
     return reusedArtifacts.some(({ state }) => state !== "Available") && "ArtifactExpired";
   },
+  LATER_EVENTS_SEEN({ continuation, ignoreContinuation, possiblyUndone, ignoreCleanup }) {
+    if (continuation && !ignoreContinuation) return "WorkflowContinued";
+    return possiblyUndone.length > 0 && !ignoreCleanup && "CleanupHasRun";
+  },
   TARGET_FOUND: () => undefined,
   RUN_RECREATED: () => undefined,
   RUN_REFUSED: () => "ChildRefused",

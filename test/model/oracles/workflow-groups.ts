@@ -53,9 +53,10 @@ function instancesSeen(_: Status, event: Move["event"]): Outcome {
   if (!all.every(hasEnded)) return ["stays"];
 
   const [failed] = all
-    .filter((each) => isUnsuccessful(each) && (each.phase === "Failed" || each.reason === "Superseded"))
+    .filter((each) => isUnsuccessful(each) && each.phase === "Failed")
     .sort((a, b) => String(a.completionTime).localeCompare(String(b.completionTime)));
   if (failed) return ["Failed", ["WorkspaceLost", "Superseded"].find((each) => each === failed.reason) ?? "JobFailed"];
+  if (all.some(({ reason }) => reason === "Superseded")) return ["Cancelled", "Superseded"];
 
   const ending = field(event, "ending") as { reason: string; message: string } | undefined;
   if (all.some(({ phase, reason }) => phase === "Cancelled" || (phase === "Skipped" && reason !== "LeftOut")))
@@ -179,7 +180,10 @@ const jobWorkflowRules: Oracle = {
 export const jobWorkflowOracle = deciding(
   {
     ...jobDecisions({ waitsForResume: false }),
-    CHILD_FAILED: (before, event) => retriedOrFailed(before, event, field(event, "reason")),
+    CHILD_FAILED: (before, event) =>
+      field(event, "wasReplaced")
+        ? ["Cancelled", "Superseded"]
+        : retriedOrFailed(before, event, field(event, "reason")),
   },
   jobWorkflowRules,
 );

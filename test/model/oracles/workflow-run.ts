@@ -201,6 +201,11 @@ export const workflowRunOracle: Oracle = {
         event.type !== "PARENT_ENDING" || after.reason === reasonFromParent(before, event),
       "a timeout starts the time for cleanup jobs": event.type !== "TIME_OUT" || has(after, "stopTime"),
       ...reuseClaims(move),
+      "a run is marked from its replacement until its next attempt":
+        Boolean(after.replaced) ===
+        (event.type === "SUPERSEDED" && before.phase !== "Stopping"
+          ? Boolean(field(event, "isReplaced"))
+          : Boolean(before.replaced) && event.type !== "RETRY"),
       "a superseded run can clean up": event.type !== "SUPERSEDED" || after.shutdown === (before.shutdown ?? "Stop"),
       "exactly a Stop, a Terminate or a replacement counts as a decision, until the next attempt":
         isDecided(after) ===

@@ -44,6 +44,7 @@ const samples: Samples<JobMatrixEvent> = {
     { ...instancesSeen({ phase: "Skipped", reason: "TimedOut" }), ending },
     { ...instancesSeen({ phase: "Succeeded" }, { phase: "Skipped", reason: "InstanceFailed" }), outputs },
     { ...instancesSeen({ phase: "Cancelled", reason: "Superseded" }), outputs, ending },
+    { ...instancesSeen({ phase: "Cancelled", reason: "Superseded" }, failedAt(1, "StepFailed")), outputs },
     { ...instancesSeen(failedAt(2, "WorkspaceLost"), failedAt(1, "StepFailed")), outputs, failFast: true },
   ],
   MATRIX_RESOLVED: [
@@ -60,7 +61,7 @@ const samples: Samples<JobMatrixEvent> = {
 
 export const jobMatrixWalk: Walk = {
   samples,
-  minimumPaths: 33,
+  minimumPaths: 37,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobMatrixSnapshot;
     return [value, context.status.continued, context.status.outputs, context.status.former?.length];

@@ -31,6 +31,7 @@ const samples: Samples<JobWorkflowEvent> = {
     { type: "CHILD_FAILED", reason: "JobFailed", message, retry, noRetry: true, now: at(9) },
     { type: "CHILD_FAILED", outputs: { tests: "failed" }, reason: "JobFailed", message, now: at(9) },
     { type: "CHILD_FAILED", reason: "JobFailed", message, continued: true, now: at(9) },
+    { type: "CHILD_FAILED", reason: "JobFailed", message, retry, wasReplaced: true, continued: true, now: at(9) },
   ],
   CHILD_ENDED: [{ type: "CHILD_ENDED", outputs: { tests: "failed" }, now: at(12) }],
   CHILD_MISSING: [{ type: "CHILD_MISSING", now: at(9) }],
@@ -43,7 +44,7 @@ export const jobWorkflowWalk: Walk = {
   starts: [
     restoreJobWorkflow({ phase: "Running", attempt: 1, collision: maxCollisions, matrix: { n: 1 }, workflowRunName }),
   ],
-  minimumPaths: 385,
+  minimumPaths: 467,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobWorkflowSnapshot;
     const { startTime, collision, continued, workflowRunName: name, reason, attempt = 1, opened } = context.status;

@@ -112,7 +112,7 @@ export const jobWalk: Walk = {
       steps: [step("test", "Waiting"), step("package", "Waiting")],
     }),
   ],
-  minimumPaths: 2276,
+  minimumPaths: 2542,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobSnapshot;
     const { steps, reason, collision, artifacts, continued, pauseTime, attempt = 1, opened } = context.status;

@@ -9,8 +9,8 @@ export const stepGateSamples: Samples<StepGateEvent> = {
   JOB_RETRIED: [{ type: "JOB_RETRIED" }],
   TURN_SEEN: turnSamples,
   DEADLINE_PASSED: [
-    { type: "DEADLINE_PASSED", message, now: at(2) },
-    { type: "DEADLINE_PASSED", outputs: { ok: "yes" }, message, now: at(2) },
+    { type: "DEADLINE_PASSED", now: at(2) },
+    { type: "DEADLINE_PASSED", outputs: { ok: "yes" }, now: at(2) },
   ],
   DUE: [
     { type: "DUE", now: at(1) },
@@ -23,6 +23,10 @@ export const stepGateSamples: Samples<StepGateEvent> = {
     { type: "DUE", restriction: { excludesSubmitter: true, authorsAreKnown: false }, now: at(1) },
     { type: "DUE", restriction: { excludesSubmitter: false, authorsAreKnown: false }, now: at(1) },
     { type: "DUE", deadline: "2025-07-06T13:00:00.000000Z", message, now: at(1) },
+    ...[[], [""], ["yes", null], ["", "yes"]].map(
+      (defaults) =>
+        ({ type: "DUE", deadline: "2025-07-06T13:00:00.000000Z", question: { defaults }, now: at(1) }) as const,
+    ),
   ],
   CANNOT_START: [{ type: "CANNOT_START", reason: "ExpressionFailed", message, now: at(1) }],
   RESUME: [
@@ -35,10 +39,10 @@ export const stepGateSamples: Samples<StepGateEvent> = {
 
 export const stepGateWalk: Walk = {
   samples: stepGateSamples,
-  minimumPaths: 21,
+  minimumPaths: 32,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as StepGateSnapshot;
     const { gate, reason, outputs } = context.status;
-    return [value, gate?.deadline, gate?.restricted, reason, outputs];
+    return [value, gate?.deadline, gate?.restricted, gate?.needsAnswer, reason, outputs];
   },
 };

@@ -79,6 +79,9 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     failedNeed,
     { ...failedNeed, checksStatus: true },
     { ...trueIf, leftOut: message },
+    { ...trueIf, checksStatus: true, valueIfCancelled: false },
+    { ...trueIf, checksStatus: true, valueIfCancelled: true },
+    { ...invalidIf, checksStatus: true, valueIfCancelled: false },
     { ...invalidIf, continued: true },
     { ...invalidIf, isSuspended: true },
     { ...trueIf, isSuspended: true, isRejectedByGroup: true },
@@ -111,7 +114,7 @@ export const noSlot = { ...freeSlot, jobs: { running: 1, limit: 1 } };
 
 export const queueSamples: Samples<QueueEvent> = {
   GROUP_NOT_HELD: [{ type: "GROUP_NOT_HELD" }],
-  GROUP_REJECTED: [groupRejected],
+  GROUP_REJECTED: [groupRejected, { ...groupRejected, reason: "Superseded", continued: true }],
   SUPERSEDED: [{ type: "SUPERSEDED" }],
   SLOTS_SEEN: [
     freeSlot,

@@ -117,6 +117,14 @@ export const skip = {
   outputs: { names: [], characters: 0, maxCharacters: 65_536, bytes: 2 },
   freeBytes: 100,
 } as const;
+export const later = {
+  type: "LATER_EVENTS_SEEN",
+  ignoreContinuation: false,
+  possiblyUndone: [],
+  ignoreCleanup: false,
+  now,
+} as const;
+const afterBoth = { ...later, continuation: message, possiblyUndone: [{ job: "freeze", cleanup: "thaw" }] };
 const ok = { name: "ok", value: "yes" };
 const openGate = { gate: "a/ask", outputs: [ok], bytes: 12 };
 export const outputs = { type: "GATE_OUTPUTS_SEEN", gates: [openGate], supplied: [], freeBytes: 12, now } as const;
@@ -234,6 +242,13 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...skip, neededArtifacts: [artifact] },
     ...reuses.map((facts) => ({ ...skip, ...facts })),
   ],
+  LATER_EVENTS_SEEN: [
+    later,
+    afterBoth,
+    { ...afterBoth, ignoreCleanup: true },
+    { ...afterBoth, ignoreContinuation: true },
+    { ...afterBoth, ignoreContinuation: true, ignoreCleanup: true },
+  ],
   TARGET_FOUND: [{ type: "TARGET_FOUND", uid: "u", now }],
   RUN_RECREATED: [{ type: "RUN_RECREATED", ...common, uid: "u" }],
   RUN_REFUSED: [{ type: "RUN_REFUSED", message, now }],
@@ -246,7 +261,7 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
 
 export const workflowActionWalk: Walk = {
   samples: workflowActionSamples,
-  minimumPaths: 41,
+  minimumPaths: 43,
   essence: ({ value, context: { status } }) => [
     value,
     status.reason,

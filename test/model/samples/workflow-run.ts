@@ -75,7 +75,7 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
       ],
     },
   ],
-  SUPERSEDED: [{ type: "SUPERSEDED", message, now: at(31) }],
+  SUPERSEDED: [{ type: "SUPERSEDED", message, isReplaced: true, now: at(31) }],
   PARENT_ENDING: (
     [
       { jobPhase: "Stopping" },

@@ -13,6 +13,7 @@ import {
   afterRepeat,
   approval,
   artifact,
+  later,
   oneOutput,
   outputs,
   partialJob,
@@ -58,9 +59,11 @@ export interface RequestCase {
   readonly workflow?: WorkflowSpec;
   readonly isNested?: true;
   readonly lostWorkflow?: true;
+  /** A run named `later` has reused the run. */
+  readonly isContinued?: true;
   /** The job `make` has the objects of {@link shellIn}. */
   readonly hasShell?: true;
-  /** The facts that must be reported after REQUEST_SEEN. */
+  /** The facts that must be reported after REQUEST_SEEN. A planned attempt has no later events by default. */
   readonly reports: readonly WorkflowActionEvent[];
   /** Absent if the action succeeds. */
   readonly rejection?: string;
@@ -183,6 +186,8 @@ function supplying(job: Skip["selected"][number], rejection: string): RequestCas
   };
 }
 
+const script = { "runs-on": "bash", steps: [{ run: "true" }] };
+const continuation = "WorkflowRun later (Pending) has already continued this run";
 const invalidOutputs = 'job use has no output "no" (available outputs: none)';
 const skippedArtifact =
   'step "one" of job "use" needs artifact "dist" from job "make", but a skipped job has no artifacts';
@@ -295,6 +300,27 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     rejection: unknownOutput,
   },
   "a Retry": { status: failed, spec: { action: "Retry" }, reports: [retry, rerun] },
+  "a Retry of a run that was continued": {
+    status: failed,
+    spec: { action: "Retry" },
+    isContinued: true,
+    reports: [retry, rerun, { ...later, continuation }],
+    rejection: `${continuation}, so its work could be done twice; to continue anyway, set ignoreContinuation`,
+  },
+  "a Retry that needs work after which a cleanup job has run": {
+    status: failed,
+    spec: { action: "Retry" },
+    workflow: {
+      jobs: { make: script, a: { ...script, needs: "make" }, use: { ...script, needs: "a", if: "always()" } },
+    },
+    reports: [
+      retry,
+      { ...rerun, jobIds: ["a", "use"] },
+      { ...later, possiblyUndone: [{ job: "make", cleanup: "use" }] },
+    ],
+    rejection:
+      "the work of make would be kept, but cleanup in use has already run and may have undone it; run all jobs again, or set ignoreCleanup if nothing was undone",
+  },
   "a Retry of a successful job": {
     status: succeeded,
     spec: { action: "Retry", retry: { nodeFieldSelector: "job=a", restartSuccessful: true } },

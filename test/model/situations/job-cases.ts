@@ -66,6 +66,16 @@ export function waitingCases<Event extends { readonly type: string }>(
     ];
   };
 
+  const afterReplacement = (condition: string, valueIfCancelled: boolean): Case<Objects, Event | CommonJobEvent> => {
+    const all = dependencies.map((each) => (each.id === "root" ? ({ ...each, phase: "Cancelled" } as const) : each));
+    return [
+      { plan: planWith({ ...build, if: condition }), jobs: { root: { phase: "Cancelled", reason: "Superseded" } } },
+      { ...needsDone, needs: all.map(({ phase }) => phase) },
+      { ...ifTrue, dependencies: all, checksStatus: true, message: containing(condition), valueIfCancelled },
+      resolved,
+    ];
+  };
+
   const { bySelection, byFilter, id } = leavingOut(build);
   const noNeeds = { ...needsDone, needs: [] };
   const alone = { ...ifTrue, dependencies: [] };
@@ -80,6 +90,8 @@ export function waitingCases<Event extends { readonly type: string }>(
     "an indirect dependency is being retried": after("root", { phase: "Running" }, false),
     "the job handles a failure": after("left", { phase: "Failed" }, true, "failure()"),
     "there is no failure to handle": after("left", done, false, "failure()"),
+    "the job follows a replaced job": afterReplacement("!cancelled()", false),
+    "the job cleans up after a replaced job": afterReplacement("always()", true),
     "the condition is invalid": [
       { plan: planWith({ ...build, if: "fromJSON('{')", "continue-on-error": true }) },
       needsDone,

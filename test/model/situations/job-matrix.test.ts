@@ -47,6 +47,14 @@ function firstFailed(failFast: boolean, runAttempt: number): Case<Objects, JobMa
   ];
 }
 
+function replaced(): Case<Objects, JobMatrixEvent> {
+  const jobs = { "build.0": { phase: "Succeeded" }, "build.1": { phase: "Cancelled", reason: "Superseded" } } as const;
+  return [
+    { plan, jobs },
+    { type: "INSTANCES_SEEN", instances: Object.entries(jobs), failFast: true, outputs: {}, now },
+  ];
+}
+
 const outputs = { a: "2", b: "1", c: "" };
 
 testObservers("job-matrix", {
@@ -80,6 +88,7 @@ testObservers("job-matrix", {
       "the instances succeeded": second("Succeeded", { outputs }),
       "the outputs do not fit": second("Succeeded", {}, { bytesLeft: 0 }),
       "an instance failed": second("Failed", { outputs }),
+      "an instance was replaced": replaced(),
       "the run is ending": second("Cancelled", { outputs, ending }, terminatedRun),
     }),
   }),

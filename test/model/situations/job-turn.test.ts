@@ -45,7 +45,7 @@ testCombinations(
         GROUP_REJECTED: reason !== undefined && { reason, message: "why", now },
         ...(!isCall && { BACKLOG_SEEN: backlog > 0 && { backlog, inGroup: own !== undefined } }),
       },
-      leadsTo: reason ? `Failed ${reason}` : starts ? "Queued" : "Waiting",
+      leadsTo: reason ? `${reason === "Superseded" ? "Cancelled" : "Failed"} ${reason}` : starts ? "Queued" : "Waiting",
     };
   },
 );

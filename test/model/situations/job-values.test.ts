@@ -71,43 +71,34 @@ testCombinations(
   },
 );
 
-const replaced = { phase: "Cancelled", reason: "Superseded" } as const;
-const withGate = (gate: Omit<StepStatus, "name">): JobStatus => ({ ...replaced, steps: [{ name: "ask", ...gate }] });
-
-/** How a job with a gate has ended, and whether the gate has no answer because of that job's own replacement. */
-const gatedJobs = {
-  succeeded: [{ phase: "Succeeded" }, false],
-  skipped: [{ phase: "Skipped", reason: "NeedsNotSucceeded" }, false],
-  "was stopped in an earlier attempt": [{ phase: "Cancelled", reason: "Stopped" }, false],
-  "was replaced before it had steps": [replaced, true],
-  "was replaced at its gate": [withGate({ phase: "Cancelled" }), true],
-  "was replaced after an approval": [withGate({ phase: "Succeeded" }), false],
-  "was replaced after it needed no approval": [withGate({ phase: "Skipped", reason: "ConditionNotMet" }), false],
-} satisfies Record<string, [JobStatus, boolean]>;
+/** Each condition has its value in a run that is not stopping, and its value after a Stop. */
+const laterConditions = {
+  "always()": [true, true],
+  "!cancelled()": [true, false],
+  "failure() || cancelled()": [false, true],
+} as const;
 
 testCombinations(
-  "whether cancelled() is true after a gate",
-  { left: namesOf(gatedJobs), isCall: booleans, isRootReplaced: booleans },
-  ({ left, isCall, isRootReplaced }) => {
-    const [status, isUnanswered]: [JobStatus, boolean] = gatedJobs[left];
-    const gate = job([{ name: "ask", suspend: {} }]);
+  "whether a job runs after a cancelled job",
+  { condition: namesOf(laterConditions), reason: ["Stopped", "Superseded"], isDirect: booleans },
+  ({ condition, reason, isDirect }) => {
     const jobs = {
       root: plain,
-      left: { ...(isCall ? { uses: "custom" } : gate), needs: ["root"] },
-      build: { ...plain, needs: ["left"], if: "!cancelled()" },
+      left: { ...plain, needs: ["root"] },
+      build: { ...plain, needs: ["left"], if: condition },
     };
-
-    // The gates of a called Workflow always count as unanswered.
-    const isOwnReplacement = isCall ? status.reason === "Superseded" : isUnanswered;
-    const isCancelled = left === "skipped" ? isRootReplaced : isOwnReplacement;
+    const cancelled: JobStatus = { phase: "Cancelled", reason };
+    const [value, valueAfterStop] = laterConditions[condition];
     return {
       status: waiting,
       objects: {
-        plan: compiled({ jobs }, undefined, { jobs: { gate } }),
-        jobs: { root: isRootReplaced ? replaced : { phase: "Succeeded" }, left: status },
+        plan: compiled({ jobs }),
+        jobs: isDirect
+          ? { root: { phase: "Succeeded" }, left: cancelled }
+          : { root: cancelled, left: { phase: "Skipped" } },
       },
       reports: { CANNOT_START: false },
-      leadsTo: isCancelled ? "Skipped ConditionNotMet" : "Queued",
+      leadsTo: value && (reason === "Stopped" || valueAfterStop) ? "Queued" : "Skipped ConditionNotMet",
     };
   },
 );

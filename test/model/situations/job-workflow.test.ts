@@ -125,6 +125,21 @@ testObservers("job-workflow", {
         { type: "CHILD_FAILED", reason: "JobFailed", message: containing("the outputs of WorkflowRun"), now },
         { type: "CHILD_ENDED", now },
       ],
+      ...Object.fromEntries(
+        [{ reason: "Stopped", replaced: true }, { reason: "Superseded" }].map((cause) => [
+          `the child was replaced, and ended as ${cause.reason}`,
+          (status: JobStatus) => [
+            child(status, { phase: "Failed", ...cause }),
+            { type: "CHILD_FAILED", reason: expect.any(String), message: expect.any(String), wasReplaced: true, now },
+            { type: "CHILD_ENDED", now },
+          ],
+        ]),
+      ),
+      "the child was replaced after a job had failed": (status) => [
+        child(status, { phase: "Failed", reason: "Stopped", replaced: true, jobs: { inner: { phase: "Failed" } } }),
+        { type: "CHILD_FAILED", reason: "JobFailed", message: containing("did not succeed"), now },
+        { type: "CHILD_ENDED", now },
+      ],
       "the child of a job with retry failed": (status) => [
         { ...child(status, { phase: "Failed", reason: "WorkspaceLost" }), plan: retrying },
         {
@@ -141,5 +156,5 @@ testObservers("job-workflow", {
     }),
   }),
   sentBy: sentByRetry,
-  impossible: { "a job's own retry creates a new child": /CHILD_FAILED 1; Queued DUE 1; / },
+  impossible: { "a job's own retry creates a new child": /CHILD_FAILED 2; Queued DUE 1; / },
 });

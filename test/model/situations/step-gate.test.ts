@@ -22,7 +22,12 @@ testObservers("step-gate", {
       "the gate has a duration": [
         { plan },
         gateTurn,
-        { ...due, message: "Deploy?", deadline: timestamp(deadline.now) },
+        { ...due, message: "Deploy?", deadline: timestamp(deadline.now), question: { defaults: ["yes"] } },
+      ],
+      "the gate is a pause": [
+        { plan: stepPlan({ suspend: { duration: "10s" } }) },
+        gateTurn,
+        { ...due, deadline: timestamp(deadline.now) },
       ],
       "the gate excludes an unknown submitter": [
         { plan: stepPlan({ suspend: { approvers: { excludeSubmitter: true } } }) },
@@ -36,6 +41,7 @@ testObservers("step-gate", {
           ...due,
           deadline: timestamp(deadline.now),
           restriction: { excludesSubmitter: false, authorsAreKnown: false },
+          question: { defaults: [] },
         },
       ],
       "the message is invalid": [
@@ -56,13 +62,12 @@ testObservers("step-gate", {
         gate?.deadline !== undefined && {
           type: "DEADLINE_PASSED",
           outputs: { ok: "yes" },
-          message: "the gate's duration has elapsed",
           ...deadline,
         },
       ],
       "an output has no default": ({ gate }) => [
         { plan: noDefault, ...deadline },
-        gate?.deadline !== undefined && { type: "DEADLINE_PASSED", message: containing("build/step"), ...deadline },
+        gate?.deadline !== undefined && { type: "DEADLINE_PASSED", ...deadline },
       ],
     }),
   }),

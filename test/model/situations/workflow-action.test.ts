@@ -20,7 +20,7 @@ import { checkTargets } from "../actions/check-targets.ts";
 import { checkWaitingRun } from "../actions/check-waiting-run.ts";
 import { checkFeatures, featureCases } from "../actions/job-features.ts";
 import { generateWaitingRun } from "../actions/waiting-runs.ts";
-import { archived, holder, pinnedRetry, target } from "../samples/workflow-action.ts";
+import { archived, holder, later, pinnedRetry, target } from "../samples/workflow-action.ts";
 import { ownerReferences, type RequestCase, requestCases, requestSeen, shellIn, workflow } from "./action-requests.ts";
 import { observerSituations, testObservers } from "./situations.ts";
 
@@ -37,6 +37,7 @@ function requestIn({
   isNested,
   lostWorkflow,
   hasShell,
+  isContinued,
   workflow: definition = workflow,
 }: RequestCase): ActionRequest {
   const compiled = compileWorkflow(definition);
@@ -51,6 +52,7 @@ function requestIn({
         status,
       },
       ...(!lostWorkflow && { plan }),
+      ...(isContinued && { continuation: { metadata: { name: "later", uid: "later" }, spec: {} } }),
       ...(shell && { jobWorkspaces: [shell.workspace], workspaceRuns: [shell.session] }),
       now,
     },
@@ -60,7 +62,9 @@ function requestIn({
 
 const requests = Object.entries(requestCases).flatMap(([name, testCase]) => {
   const observed = requestIn(testCase);
-  const reports = [requestSeen(testCase), ...testCase.reports].map((event) => ({
+  const last = testCase.reports.at(-1)?.type;
+  const isPlanned = last === "RETRY_PLANNED" || (last === "SKIP_PLANNED" && !testCase.lostWorkflow);
+  const reports = [requestSeen(testCase), ...testCase.reports, ...(isPlanned ? [later] : [])].map((event) => ({
     ...event,
     ...("freeBytes" in event && { freeBytes: freeBytes(observed.snapshot.context.status) }),
     ...("addedBytes" in event && { addedBytes: expect.any(Number), freeBytes: freeBytesForInputs(testCase.status) }),

@@ -96,7 +96,7 @@ const pending =
   (graph: Graph, ...reports: WorkflowRunEvent[]): RunSituation =>
   (status) =>
     status.phase === "Pending" ? { observed: { ...plain, graph }, reports } : undefined;
-const start = { type: "START", jobs: ["build", "deploy"], now } as const;
+const start = { type: "START", jobs: ["build", "deploy"], rulesVersion: 2, now } as const;
 const invalid = { type: "INVALID", reason: "InvalidWorkflow", now } as const;
 
 /**
@@ -120,6 +120,7 @@ function started(
       concurrency.some((each) => !each.job && each.phase === "Cancelling") && {
         type: "SUPERSEDED",
         message: "by a newer run",
+        isReplaced: true,
         now,
       },
       ended && (/Failed|Cancelled/.test(phases.join()) ? { type: "JOB_FAILED", ...known, now } : success),

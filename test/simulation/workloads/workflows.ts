@@ -4,6 +4,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { actions, batches, persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { clarifyWork } from "#test/workflows/generator/clear-work.ts";
 import { generateWithCleanup } from "#test/workflows/generator/pipeline.ts";
 import { needsOf, ownerOf } from "../guarantees/views.ts";
 import type { RandomStream } from "../random-stream.ts";
@@ -30,8 +31,11 @@ export async function createWorkflowRun(user: SimulatedUser, runtimeNames: reado
     await user.create(actions, { metadata: { name }, spec: { ...spec, steps } });
   }
 
+  for (const spec of Object.values(program.workflows)) spec.jobs = withHazards(random, spec.jobs, grouping);
+  clarifyWork(random, program);
+
   for (const [name, spec] of Object.entries(program.workflows)) {
-    const jobs = withRequests(user.cluster.faults.random("requests"), withHazards(random, spec.jobs, grouping));
+    const jobs = withRequests(user.cluster.faults.random("requests"), spec.jobs);
     const ttl = random.chance(0.1) && { ttlSecondsAfterFinished: random.int(0, 40) };
     await user.create(workflows, {
       metadata: { name },
@@ -72,7 +76,7 @@ function withHazards(random: RandomStream, jobs: WorkflowSpec["jobs"], grouping:
       steps: [
         ...job.steps.map(extendStep),
         ...random.some([approvalStep], needed.includes(id) ? 0.4 : 0),
-        ...random.some([cleanupStep], 0.1),
+        ...random.some([{ ...cleanupStep }], 0.1),
       ],
     }),
   });

@@ -8,6 +8,7 @@ import { dependenciesOf, needsOf } from "../interpreter/state.ts";
 import { undoesOf } from "../interpreter/undone.ts";
 import { declarationsOf } from "../interpreter/values.ts";
 import { filesOf, helperFile, pathOf } from "../source-files.ts";
+import { clarifyWork } from "./clear-work.ts";
 import { generateInputs } from "./inputs.ts";
 import { type Program, workflowOf } from "./program.ts";
 import { plainGateSuffix } from "./steps.ts";
@@ -42,6 +43,8 @@ export function editProgram(random: RandomStream, original: Program, { failed, .
   // A separate stream lets most recorded seeds keep their scenarios.
   const gateRandom = new RandomStream(JSON.stringify(program).length, "gates");
   if (draft.workflow.source !== undefined && gateRandom.chance(0.25)) addOptionalGate({ ...draft, random: gateRandom });
+
+  clarifyWork(gateRandom, program);
   return program;
 }
 

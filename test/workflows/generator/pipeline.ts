@@ -5,6 +5,7 @@
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { RandomStream } from "#test/simulation/random-stream.ts";
+import { clarifyWork, simplifyConditions } from "./clear-work.ts";
 import { generateProgram, type Program, type ProgramOptions } from "./program.ts";
 import { embed } from "./scope.ts";
 import { plainGateSuffix } from "./steps.ts";
@@ -19,10 +20,14 @@ export function generateWithCleanup(
   cleanupRandom: RandomStream,
   options: ProgramOptions,
 ): Program {
-  const program = generateProgram(random, options);
-  if (cleanupRandom.chance(0.15)) return generatePipeline(cleanupRandom, options);
+  const draft = generateProgram(random, options);
+  const isPipeline = cleanupRandom.chance(0.15);
+  const program = isPipeline ? generatePipeline(cleanupRandom, options) : draft;
+  if (!isPipeline) addUndoes(cleanupRandom, program);
 
-  addUndoes(cleanupRandom, program);
+  // A few programs keep their conditions, and may be rejected.
+  if (cleanupRandom.chance(0.15)) simplifyConditions(program);
+  else clarifyWork(cleanupRandom, program);
   return program;
 }
 

@@ -40,7 +40,7 @@ export interface ProgramOptions {
 export const workflowOf = ({ run, workflows }: Program): WorkflowSpec =>
   workflows[run.workflowRef?.name ?? ""] ?? { jobs: run.jobs ?? {} };
 
-/** Generates a valid program from the keys that affect control flow or data. */
+/** Generates a program from the keys that affect control flow or data. It is valid after `clarifyWork`. */
 export function generateProgram(random: RandomStream, options: ProgramOptions): Program {
   const { name, runtimes, groupPrefix = name, approvers = false, without = [] } = options;
   const actions: Record<string, ActionSpec> = {};

@@ -13,10 +13,11 @@ export interface RetryTargets {
 }
 
 const keptWork = {
-  items: { failedItems: true },
+  items: { failedItems: true, ignoreCleanup: true },
   both: { failedItems: true, fromFailedStep: true },
   steps: { fromFailedStep: true },
   stepsAfterCleanup: { fromFailedStep: true, ignoreCleanup: true },
+  jobsAfterCleanup: { ignoreCleanup: true },
   nothing: {},
 };
 
@@ -24,7 +25,9 @@ const keptWork = {
 export function generateRetry(random: RandomStream, { all, failed, hasInputs }: RetryTargets): RetrySpec {
   const options = {
     ...(hasInputs && random.chance(0.4) && { inputs: generateInputs(random) }),
-    ...keptWork[random.weighted({ items: 2, both: 1, steps: 2, stepsAfterCleanup: 1, nothing: 4 })],
+    ...keptWork[
+      random.weighted({ items: 2, both: 1, steps: 2, stepsAfterCleanup: 1, jobsAfterCleanup: 2, nothing: 2 })
+    ],
   };
   if (all.length === 0 || random.chance(failed.length > 0 ? 0.5 : 0.2)) return options;
 
@@ -46,5 +49,6 @@ export function generateSkip(random: RandomStream, id: string, outputs: readonly
     nodeFieldSelector: `name=${id}`,
     outputParameters: Object.fromEntries(supplied.map((name) => [name, "[7]"])),
     message: "done by hand",
+    ...(random.chance(0.7) && { ignoreCleanup: true }),
   };
 }

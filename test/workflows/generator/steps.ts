@@ -84,7 +84,8 @@ function generateGate({ random, approvers }: GeneratorContext, isPlain: boolean)
     return { suspend: { ...outputs, approvers: restriction, duration: "5s" } };
   }
 
-  return { suspend: { ...outputs, ...(random.chance(0.4) && { duration: random.pick(["1s", "5s"]) }) } };
+  const limit = random.pick([{ duration: "1s" }, { duration: "5s" }, { duration: "1s", message: "Continue?" }]);
+  return { suspend: { ...outputs, ...(random.chance(0.4) && limit) } };
 }
 
 function generateWork(context: GeneratorContext, owner: StepOwner, kind: "script" | "action", id: string): StepSpec {

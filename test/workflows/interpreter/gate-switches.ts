@@ -71,4 +71,4 @@ const ownCondition = (part: JobSpec | StepSpec): string => `${part.if}`.replace(
 
 /** A later condition may require a result. */
 const laterCondition = (part: JobSpec | StepSpec): string =>
-  `${part.if}`.replace(/(^|&& )\w+\.[\w-]+\.(result|outcome) == '(success|failure)'$/, "");
+  `${part.if}`.replace(/((^| ?&& )\w+\.[\w-]+\.(result|outcome) == '(success|failure)')+$/, "");

@@ -10,6 +10,9 @@ export function defaultOutputs({ spec }: Gate): Result["outputs"] {
   return ok === undefined ? undefined : { ok };
 }
 
+export const isPause = ({ duration, ...question }: Gate["spec"]): boolean =>
+  duration !== undefined && Object.keys(question).length === 0;
+
 /** The requester did not submit the run, but counts as a submitter after changing its inputs. */
 export function mayApprove(run: RunState, { spec }: Gate): boolean {
   const { users, groups, excludeSubmitter } = spec.approvers ?? {};
@@ -39,10 +42,12 @@ export function* runGate(run: RunState, id: string, spec: Gate["spec"], isEnding
   if (isEnding() && !(hasExpired() && time.winsTie())) return { phase: "Cancelled" };
   if (isClosed()) {
     applied.add(gate.isResumed ? "gate: opened by a Resume of the run" : "gate: its duration passes");
-    if (spec.approvers && !gate.isResumed) return { phase: "Failed", isFinal: true };
-
     const outputs = defaultOutputs(gate);
-    return outputs ? { phase: "Succeeded", outputs } : { phase: "Failed" };
+    const opensByItself = isPause(spec) || (!spec.approvers && Boolean(outputs?.ok));
+    if (outputs && (gate.isResumed || opensByItself)) return { phase: "Succeeded", outputs };
+
+    applied.add("gate: has no answer at its deadline");
+    return { phase: "Failed", isFinal: true };
   }
 
   yield time.latency(3);

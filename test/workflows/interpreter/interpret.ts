@@ -4,11 +4,12 @@
  */
 
 import { type AttemptOutcome, endsScenario, type JobOutcome } from "../facts.ts";
-import { workflowOf } from "../generator/program.ts";
+import { type Program, workflowOf } from "../generator/program.ts";
 import { type Attempt, runsOf, type Scenario, type ScenarioRun } from "../scenario.ts";
 import { withPostSteps } from "./caches.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";
 import { hasCleanupJobsLeft, runWorkflow } from "./jobs.ts";
+import { keepsPossiblyUndoneWork } from "./possibly-undone.ts";
 import { applyRetry } from "./retry.ts";
 import { brokenRule, type EarlierRun, followPlan, leaveOutUnselected } from "./reuse.ts";
 import { applySkip } from "./skip.ts";
@@ -18,10 +19,12 @@ import {
   type JobResult,
   newRunState,
   type RunState,
+  reject,
   required,
   type StoredRun,
 } from "./state.ts";
 import { anyOf, type Task, Timeline, type Timing, type TimingOptions, toMs } from "./timeline.ts";
+import { hasUnclearWork } from "./unclear-work.ts";
 import { declarationsOf, resolveInputs } from "./values.ts";
 
 export interface Prediction {
@@ -79,18 +82,18 @@ function interpretRun(
   stored.hasChangedInputs = earlier?.run.hasChangedInputs ?? false;
 
   const rule = brokenRule({ program, run: stored }, earlier);
-  if (rule !== undefined) add(rejection(rule, applied));
+  if (hasUnclearWork(written.program)) {
+    applied.add("gate: work after it is unclear");
+    add({ phase: "Rejected" });
+  } else if (rule !== undefined) add(rejection(rule, applied));
 
   const commits = new Map<string, string>();
   for (const [index, attempt] of attempts.entries()) {
     if (endsScenario(outcomes.at(-1))) break;
 
-    const { retry = {}, skip } = attempt;
-    const canRetry = retry.restartSuccessful || outcomes.findLast((outcome) => outcome.jobs)?.phase === "Failed";
-    const next =
-      index === 0
-        ? stored
-        : canRetry && (skip ? applySkip(program, stored, skip, applied) : applyRetry(program, stored, retry, applied));
+    const canRetry =
+      attempt.retry?.restartSuccessful || outcomes.findLast((outcome) => outcome.jobs)?.phase === "Failed";
+    const next = index === 0 ? stored : canRetry && nextAttempt(program, stored, attempt, applied);
     if (!next) {
       add({ phase: "RetryRejected" });
       continue;
@@ -119,6 +122,15 @@ function interpretRun(
   }
 
   return { program, run: stored, number };
+}
+
+function nextAttempt(program: Program, old: StoredRun, { retry = {}, skip }: Attempt, applied: Set<string>) {
+  const next = skip ? applySkip(program, old, skip, applied) : applyRetry(program, old, retry, applied);
+  if (next === undefined || !keepsPossiblyUndoneWork(old, next)) return next;
+  if (!(skip ?? retry).ignoreCleanup) return reject(applied, "CleanupHasRun");
+
+  applied.add("WorkflowAction: ignores a cleanup job");
+  return next;
 }
 
 function rejection(rule: string, applied: Set<string>): AttemptOutcome {

@@ -13,12 +13,13 @@ import { type Contexts, hasStatusFunction, holds, render, tryEvaluate } from "./
 import { fetchSource, lacksSource } from "./git.ts";
 import { joinGroup } from "./groups.ts";
 import { withArtifactOutputs } from "./passed-artifacts.ts";
-import { hasGate } from "./retry.ts";
 import {
   canStartWork,
   conclusionOf,
   dependenciesOf,
+  followsReplacedJob,
   instanceKey,
+  isDue,
   isUnfinished,
   type JobResult,
   jobStatus,
@@ -27,6 +28,7 @@ import {
   required,
   retryApplies,
   runContexts,
+  wasReplaced,
 } from "./state.ts";
 import { allOf, anyOf, backoffOf, never, type Task } from "./timeline.ts";
 import { declarationsOf, expandMatrix, withOutputs } from "./values.ts";
@@ -49,7 +51,13 @@ export function* runWorkflow(state: RunState, prepare?: (run: RunState) => Task<
   const { workflow, jobs, time } = state;
   yield time.latency();
   const member = joinGroup(state, workflow.concurrency);
-  const run = { ...state, isStopping: anyOf(state.isStopping, () => member.isReplaced) };
+  let isReplacedFirst = false;
+  const isStopping = () => {
+    isReplacedFirst ||= member.isReplaced && !state.isStopping();
+    return isReplacedFirst || state.isStopping();
+  };
+
+  const run = { ...state, isStopping };
   if (workflow.concurrency) yield time.latency();
 
   yield anyOf(member.hasTurn, run.isStopping);
@@ -66,7 +74,6 @@ export function* runWorkflow(state: RunState, prepare?: (run: RunState) => Task<
     jobs.set(id, {
       ...unusedWork(run, instanceKey(id)),
       ...result,
-      hasGate: hasGate(run.program, job),
       runAttempt: run.attempt,
     });
   }
@@ -84,7 +91,9 @@ export function* runWorkflow(state: RunState, prepare?: (run: RunState) => Task<
     // A run of selected jobs need not have all outputs.
     ...(prepare && run.program.run.onlyJobs && { phase }),
     isFinal,
-    failedByReplacement: failed.length > 0 && failed.every((job) => job.isReplaced || job.failedByReplacement),
+    isSuperseded:
+      !results.some((job) => [job, ...(job.instances ?? [])].some((each) => conclusionOf(each) === "failure")) &&
+      (isReplacedFirst || (!run.isStopping() && results.some(wasReplaced))),
   };
 }
 
@@ -103,8 +112,8 @@ export function hasCleanupJobsLeft(run: RunState): boolean {
 function* runJob(run: RunState, id: string, job: JobSpec): Task<JobResult> {
   yield () => dependenciesOf(run.workflow, id).every((need) => run.jobs.has(need));
   const contexts = runContexts(run);
-  const holdsNormally = holds(job.if, contexts, jobStatus(run, id, false));
-  if (hasStatusFunction(job.if) && jobStatus(run, id, false).cancelled) run.applied.add("job: follows a replaced gate");
+  const holdsNormally = isDue(run, id);
+  if (hasStatusFunction(job.if) && followsReplacedJob(run, id)) run.applied.add("job: follows a replaced job");
 
   const runsNormally = holdsNormally || run.startedMatrices.has(id);
   const runsAfterStop = holds(job.if, contexts, jobStatus(run, id, true));
@@ -167,10 +176,10 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     if (job.steps !== undefined) yield anyOf(isCancelled, canStartWork(run));
 
     const result = yield* runInstance({ ...whole, key, contexts, isCancelled, isHeld, limits });
-    const isFailFastVictim = failedFast && !result.isReplaced && ["Cancelled", "Skipped"].includes(result.phase);
+    const isFailFastVictim = failedFast && !wasReplaced(result) && ["Cancelled", "Skipped"].includes(result.phase);
     if (isHeld()) run.applied.add("matrix: fail-fast");
 
-    const isFailure = conclusionOf(result) === "failure" && !result.isReplaced && !result.failedByReplacement;
+    const isFailure = conclusionOf(result) === "failure";
     hasFailed ||= isFailure;
     if (failsFast && isFailure) {
       // Instances that run side by side can fail together, before fail-fast has cancelled any of them.
@@ -189,15 +198,16 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
   // As on GitHub, the last value that is not empty wins.
   const values = instances.flatMap((instance) => Object.entries(instance.outputs ?? {}));
   const outputs = Object.fromEntries([...values, ...values.filter(([, value]) => value !== "")]);
-  return { phase, instances, outputs, isFinal: instances.some((instance) => instance.isFinal) };
+  const isFinal = instances.some((instance) => instance.isFinal);
+  return { phase, instances, outputs, isFinal, isSuperseded: instances.some(wasReplaced) };
 }
 
 function matrixPhase(instances: readonly JobResult[], isStopped: boolean): Phase {
   const unfinished = instances.filter(isUnfinished);
   if (unfinished.length === 0) return "Succeeded";
 
-  const hasFailed = unfinished.some((instance) => conclusionOf(instance) === "failure" || instance.isSuperseded);
-  return isStopped && !hasFailed ? "Cancelled" : "Failed";
+  const hasFailed = unfinished.some((instance) => conclusionOf(instance) === "failure");
+  return (isStopped || unfinished.some(wasReplaced)) && !hasFailed ? "Cancelled" : "Failed";
 }
 
 const continuesOnError = ({ job, contexts }: Instance): boolean =>
@@ -258,10 +268,10 @@ function* runInGroup(instance: Instance): Task<JobResult> {
 
   yield instance.run.time.latency();
   yield anyOf(isCancelled, () => member.hasTurn() && !instance.isHeld());
-  const notStarted: JobResult = instance.isCancelled() ? interrupted : { phase: "Failed" };
+  const notStarted: JobResult = instance.isCancelled() ? interrupted : { phase: "Cancelled" };
   const result = isCancelled() ? notStarted : yield* runAttempts({ ...instance, isCancelled });
   member.leave();
-  return member.isReplaced ? { ...result, isReplaced: true, isSuperseded, isFinal: true } : result;
+  return member.isReplaced ? { ...result, isSuperseded: isSuperseded || !!result.isSuperseded, isFinal: true } : result;
 }
 
 function* runAttempts(instance: Instance): Task<JobResult> {

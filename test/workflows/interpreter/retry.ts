@@ -30,9 +30,9 @@ import {
   conclusionOf,
   dependenciesOf,
   instanceKey,
+  isDue,
   isUnfinished,
   type JobResult,
-  jobStatus,
   needsOf,
   neverRan,
   newRunState,
@@ -89,8 +89,7 @@ export function applyRetry(
   const dependentsOf = (others: readonly string[]) =>
     ids.filter((id) => dependenciesOf(workflow, id).some((need) => others.includes(need)));
 
-  const isWanted = (id: string) =>
-    !resultOf(id).isLeftOut && holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const isWanted = (id: string) => !resultOf(id).isLeftOut && isDue(current, id);
   const mustSucceed = (id: string) => (hasStatusFunction(specOf(id).if) ? [] : dependenciesOf(workflow, id));
   const isExcluded = (id: string) =>
     neverRan(resultOf(id)) && ![id, ...mustSucceed(id)].map(resultOf).some(isUnfinished) && !isWanted(id);
@@ -202,8 +201,7 @@ function keepWork(plan: RetryPlan, isCalled: boolean): StoredRun | undefined {
   const ids = Object.keys(old.workflow.jobs);
   const specOf = (id: string) => required(old.workflow.jobs[id]);
   const resultOf = (id: string) => required(old.jobs.get(id));
-  const isWanted = (id: string) =>
-    !resultOf(id).isLeftOut && holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const isWanted = (id: string) => !resultOf(id).isLeftOut && isDue(current, id);
   const keepsInstances = (id: string) => resultOf(id).instances && !rerunsWholeJob(plan, id);
 
   for (const id of ids) {

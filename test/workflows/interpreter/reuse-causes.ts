@@ -9,7 +9,7 @@
  * - For a matrix, `--keep` keeps the successful instances.
  */
 import { jsonEqual } from "#util/json.ts";
-import { holds, tryEvaluate } from "./expressions.ts";
+import { tryEvaluate } from "./expressions.ts";
 import { canSwitchGate } from "./gate-switches.ts";
 import { changesOf, type JobChanges, type Version } from "./job-changes.ts";
 import { asksForItems } from "./kept-items.ts";
@@ -18,9 +18,9 @@ import {
   conclusionOf,
   dependenciesOf,
   instanceKey,
+  isDue,
   isUnfinished,
   type JobResult,
-  jobStatus,
   neverRan,
   required,
   runContexts,
@@ -104,7 +104,7 @@ function causeInOtherJobs({ whole, partial }: Causes, run: StoredRun, old: Store
   const job = required(workflow.jobs[id]);
   const result = required(old.jobs.get(id));
   const withOldResults = { ...run, jobs: old.jobs };
-  const isWanted = holds(job.if, runContexts(withOldResults), jobStatus(withOldResults, id, false));
+  const isWanted = isDue(withOldResults, id);
   if (neverRan(result)) return isWanted ? "condition" : undefined;
   if (partial.has(id) && !isWanted) return "condition";
   if (undoersOf(old, id).some(isReplaced)) return "undone";

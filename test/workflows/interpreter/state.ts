@@ -2,7 +2,7 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Program } from "../generator/program.ts";
 import type { Attempt } from "../scenario.ts";
-import { type Contexts, hasStatusFunction, type Status, type Strings } from "./expressions.ts";
+import { type Contexts, holds, type Status, type Strings } from "./expressions.ts";
 
 import type { Predicate, Timeline } from "./timeline.ts";
 
@@ -54,15 +54,9 @@ export interface JobResult extends Result {
   readonly matrix?: Contexts;
   readonly isEmptyMatrix?: boolean;
   readonly instances?: readonly JobResult[];
-  /** A newer member of its concurrency group replaced the job. */
-  readonly isReplaced?: boolean;
-  /** The replacement came before any other request to stop. */
+  /** A concurrency group replaced the job, an instance or the called work, before any other request to stop. */
   readonly isSuperseded?: boolean;
-  /** The called Workflow failed only because its jobs were replaced, so the job ends as `Superseded` too. */
-  readonly failedByReplacement?: boolean;
   readonly hasBatch?: boolean;
-  /** The job contains a gate, at any depth. */
-  readonly hasGate?: boolean | undefined;
   /** The attempt of the run in which the job got its result. */
   readonly runAttempt?: number;
   /** The number of the run in which an adopted job ran. */
@@ -292,37 +286,26 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
 
 export type StoredRun = ReturnType<typeof newRunState>;
 
-/** Whether a job with a gate has no answer, because the job or one of its dependencies was replaced. */
-function isReplacedGate({ workflow, jobs }: Pick<RunState, "workflow" | "jobs">, id: string): boolean {
-  const result = required(jobs.get(id));
-  const causes = neverRan(result) ? dependenciesOf(workflow, id).map((need) => required(jobs.get(need))) : [result];
-  const isReplaced = causes.some(({ phase, isSuperseded }) => phase === "Cancelled" && isSuperseded);
-  return result.hasGate === true && isReplaced && (neverRan(result) || !hasPassedGates(workflow.jobs[id], result));
-}
+export const wasReplaced = ({ phase, isSuperseded }: JobResult): boolean => phase === "Cancelled" && !!isSuperseded;
 
-/** Whether each gate among a job's steps has opened, or was excluded by its condition. */
-function hasPassedGates(job: JobSpec | undefined, { steps: results = {} }: JobResult): boolean {
-  let hasFailed = false;
-  for (const step of job?.steps ?? []) {
-    const result = results[required(step.id)] ?? { phase: "Cancelled" };
-    const isExcluded =
-      result.phase === "Skipped" && !result.isInterrupted && (!hasFailed || hasStatusFunction(step.if));
-    if (step.suspend && result.phase !== "Succeeded" && !isExcluded) return false;
+type Results = Pick<RunState, "workflow" | "git" | "scheduledTime" | "inputs" | "attempt" | "jobs">;
 
-    hasFailed ||= conclusionOf(result) === "failure";
-  }
+export const followsReplacedJob = ({ workflow, jobs }: Results, id: string): boolean =>
+  dependenciesOf(workflow, id).some((need) => wasReplaced(required(jobs.get(need))));
 
-  return job?.steps !== undefined;
-}
+/** Evaluates a job's `if` in a run that is not stopping. After a replaced job, it must also be true for a Stop. */
+export const isDue = (run: Results, id: string): boolean =>
+  [false, followsReplacedJob(run, id)].every((isCancelled) =>
+    holds(run.workflow.jobs[id]?.if, runContexts(run), jobStatus(run, id, isCancelled)),
+  );
 
 /** Returns the status functions for a job's `if`. */
 export function jobStatus(
   { workflow, jobs }: Pick<RunState, "workflow" | "jobs">,
   id: string,
-  isStopping: boolean,
+  cancelled: boolean,
 ): Status {
   const needs = dependenciesOf(workflow, id);
-  const cancelled = isStopping || needs.some((need) => isReplacedGate({ workflow, jobs }, need));
   const results = needs.map((need) => conclusionOf(required(jobs.get(need))));
   return {
     success: !cancelled && results.every((result) => result === "success"),

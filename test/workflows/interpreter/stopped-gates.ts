@@ -21,8 +21,8 @@ import { runsIf } from "./undone.ts";
 export function mightBypass(run: StoredRun, id: string, gate: string, reopened: readonly string[]): boolean {
   const condition = run.workflow.jobs[id]?.if;
   const successes = reopened.map((other) => [other, "Succeeded"] as const);
-  // Each gate is judged alone, as if no other gate had been replaced.
-  const jobs = new Map([...run.jobs].map(([each, result]) => [each, { ...result, hasGate: false }]));
+  // Each gate is judged alone, as if no job had been replaced.
+  const jobs = new Map([...run.jobs].map(([each, result]) => [each, { ...result, isSuperseded: false }]));
   const runsAfter = (phase: Phase) => runsIf({ ...run, jobs }, id, [...successes, [gate, phase]]);
   if (!hasStatusFunction(condition) || runsAfter("Failed")) return false;
 

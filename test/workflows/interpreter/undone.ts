@@ -3,11 +3,12 @@
  *
  * - A cleanup job is a rollback if its `if` would be false after all jobs that run again have succeeded.
  * - An undone job that runs again keeps no steps, items or child run.
- * - A job without `undoes` might have undone any of its dependencies if its `if` has a status function.
+ * - A job without `undoes` might have undone any of its dependencies if its `if` can be true after a failure or
+ *   a Stop.
  */
 import type { JobSpec } from "#api/kinds/job.ts";
-import { hasStatusFunction, holds } from "./expressions.ts";
-import { dependenciesOf, jobStatus, neverRan, type Phase, required, runContexts, type StoredRun } from "./state.ts";
+import { hasStatusFunction } from "./expressions.ts";
+import { dependenciesOf, isDue, neverRan, type Phase, required, type StoredRun } from "./state.ts";
 
 export const undoesOf = (job: JobSpec | undefined): string[] => [job?.undoes ?? []].flat();
 
@@ -26,21 +27,21 @@ export const undoersOf = (run: StoredRun, id: string): string[] =>
 export const isUndone = (run: StoredRun, id: string): boolean => undoersOf(run, id).length > 0;
 
 export const mayBeUndone = (run: StoredRun, id: string): boolean =>
-  ranAfter(run, id)
-    .map((other) => required(run.workflow.jobs[other]))
-    .some((job) => job.undoes === undefined && hasStatusFunction(job.if));
+  ranAfter(run, id).some((other) => mayUndo(required(run.workflow.jobs[other])));
+
+const needsSuccess = /^\(?(success\(\)|!failure\(\) && !cancelled\(\))(?! \|\|)/;
+
+export const mayUndo = (job: JobSpec): boolean =>
+  job.undoes === undefined && hasStatusFunction(job.if) && !needsSuccess.test(`${job.if}`);
 
 /** Evaluates a job's condition as if other jobs had ended in the given phases. */
 export function runsIf(run: StoredRun, id: string, phases: readonly (readonly [string, Phase])[]): boolean {
   const jobs = new Map(run.jobs);
   for (const [other, phase] of phases) {
-    const { outputs = {}, hasGate } = run.jobs.get(other) ?? {};
-    jobs.set(other, { phase, outputs, hasGate });
+    jobs.set(other, { phase, outputs: run.jobs.get(other)?.outputs ?? {} });
   }
 
-  const assumed = { ...run, jobs };
-  const condition = run.workflow.jobs[id]?.if;
-  return condition === undefined || holds(condition, runContexts(assumed), jobStatus(assumed, id, false));
+  return run.workflow.jobs[id]?.if === undefined || isDue({ ...run, jobs }, id);
 }
 
 /**

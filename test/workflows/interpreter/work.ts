@@ -148,7 +148,9 @@ function* runCall(
   if (hasTimedOut()) run.applied.add("job: its called Workflow times out");
 
   yield run.time.latency();
-  return { ...result, called, ...(isCancelled() && { phase: "Cancelled" }) };
+  if (isCancelled()) return { ...result, called, phase: "Cancelled", isSuperseded: false };
+  if (result.isSuperseded) run.applied.add("job: its called work is replaced");
+  return { ...result, called, ...(result.isSuperseded && { phase: "Cancelled" }) };
 }
 
 function itemsOf({ itemsFrom, items, completions = 0 }: JobBatch): readonly string[] {

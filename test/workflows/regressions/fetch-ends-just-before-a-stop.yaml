@@ -94,7 +94,7 @@ program:
                 sim artifact file-1
                 sim output value script2-${{ job.status }}
             - id: script3
-              if: (success() || failure()) && inputs.flag
+              if: (success() || failure()) && inputs.flag && steps.gate1.outcome == 'success'
               run: |-
                 sim output saw flow-called3/a/script3,"${LEVEL}",${{ inputs.count }},${{ inputs.target }},${{ steps.gate1.outputs.ok }},${{ steps.script2.outputs.value || 'none' }},${{ run.commit }}
                 sim artifact file-1
@@ -204,7 +204,6 @@ program:
                 - size: 4
             allow-empty: true
             fail-fast: true
-          continue-on-error: true
           uses: flow-called1
           with:
             flag: true
@@ -218,7 +217,6 @@ program:
             backoff: 2s
             reasons:
               - ExitNonZero
-          continue-on-error: true
           runs-on: bash
           timeout: 2500ms
           outputs:

@@ -698,12 +698,12 @@ spec:
                                       type: boolean
                                       nullable: true
                                 duration:
-                                  description: Time after which the gate resumes automatically. A gate with `approvers` fails instead.
+                                  description: How long the gate waits. It then opens if it has only a `duration`, or if it has no `approvers` and its `outputs` have a default answer. Any other gate fails.
                                   type: string
                                   pattern: ^(?:Use a duration such as 250ms, 90s, 5m or 1h30m.){0}([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 message:
-                                  description: Message that explains what the gate is waiting for.
+                                  description: The question that the gate asks.
                                   type: string
                                   maxLength: 1024
                                 outputs:

@@ -2,7 +2,7 @@
 # This code is not a function, because `declare` in the file would then create local variables.
 __krt_error=
 set --
-# As in a workflow step, the function fails at its first failed command. The file can turn that off.
+# The function fails at its first failed command. The file can turn that off.
 set -eo pipefail
 # shellcheck disable=SC1090
 source "$__krt_file" </dev/null >&2 || __krt_error="${__krt_file##*/} ended with exit code $?"

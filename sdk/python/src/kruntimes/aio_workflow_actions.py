@@ -43,6 +43,7 @@ class AsyncWorkflowActionMethods(AsyncFeature):
         gate: str | None = None,
         node_field_selector: str | None = None,
         outputs: Mapping[str, str] | None = None,
+        keep_gates: bool = False,
         message: str | None = None,
         wait: bool = True,
         timeout_seconds: float = 30,
@@ -50,12 +51,14 @@ class AsyncWorkflowActionMethods(AsyncFeature):
         """Resumes a suspended WorkflowRun and approves its waiting gates.
 
         To approve only some gates, set `gate` to `JOB/STEP`, or `node_field_selector` to a selector such as
-        `job=deploy`. `outputs` sets the outputs of the selected gates. `message` is a comment, which the run keeps in
-        its history. Raises `ActionError` if nothing is waiting, or if an output is missing or invalid.
+        `job=deploy`. `outputs` sets the outputs of the selected gates. `keep_gates` only ends the run's suspension,
+        and approves no gate. `message` is a comment, which the run keeps in its history.
+        Raises `ActionError` if nothing is waiting, or if an output is missing or invalid.
         """
         selector = gate_selector(gate, node_field_selector)
         values = None if outputs is None else dict(outputs)
         resume = without_none(nodeFieldSelector=selector, outputParameters=values, message=message)
+        resume |= without_none(requests=[] if keep_gates else None)
         return await perform_action(self._api, "Resume", name, resume, wait, timeout_seconds)
 
     async def stop_workflow_run(
@@ -95,6 +98,7 @@ class AsyncWorkflowActionMethods(AsyncFeature):
         failed_items: bool = False,
         from_failed_step: bool = False,
         ignore_cleanup: bool = False,
+        ignore_continuation: bool = False,
         inputs: Mapping[str, Any] | None = None,
         wait: bool = True,
         timeout_seconds: float = 30,
@@ -105,14 +109,14 @@ class AsyncWorkflowActionMethods(AsyncFeature):
         `node_field_selector` retries only the matching jobs, and `restart_successful` includes those that
         succeeded. `failed_items` runs only the failed and unfinished items of jobs with `batch`.
         `from_failed_step` continues each failed job from its failed step, with its existing files. With it,
-        `job` keeps the instances that succeeded, and `ignore_cleanup` continues even if a cleanup step or job
-        has run.
+        `job` keeps the instances that succeeded. `ignore_cleanup` keeps finished work even if a cleanup step or job
+        has run after it. `ignore_continuation` retries the run even if a later run has reused it.
         `inputs` changes the values of inputs. Raises `ActionError` if the run has not finished, or if
         there is nothing to retry.
         """
         retry = retry_selection(job, all_jobs, node_field_selector, restart_successful, from_failed_step)
         retry |= without_none(failedItems=failed_items or None, fromFailedStep=from_failed_step or None)
-        retry |= without_none(ignoreCleanup=ignore_cleanup or None)
+        retry |= without_none(ignoreCleanup=ignore_cleanup or None, ignoreContinuation=ignore_continuation or None)
         retry |= without_none(inputs=None if inputs is None else dict(inputs))
         return await perform_action(self._api, "Retry", name, retry, wait, timeout_seconds)
 
@@ -123,17 +127,21 @@ class AsyncWorkflowActionMethods(AsyncFeature):
         *,
         outputs: Mapping[str, str] | None = None,
         message: str | None = None,
+        ignore_cleanup: bool = False,
+        ignore_continuation: bool = False,
         wait: bool = True,
         timeout_seconds: float = 30,
     ) -> ActionResult:
         """Continues a finished WorkflowRun after a failed job or matrix instance, without running that job again.
 
         `outputs` sets the job's outputs. Every declared output is required, except for a matrix instance such as
-        `test.2`. `message` is the reason for skipping. You need permission to create WorkflowRuns. Raises `ActionError`
+        `test.2`. `message` is the reason for skipping. `ignore_cleanup` and `ignore_continuation` have the same
+        meaning as in `retry_workflow_run`. You need permission to create WorkflowRuns. Raises `ActionError`
         if the job has not failed, if it has a gate that was not approved, or if an output is missing or invalid.
         """
         supplied = None if outputs is None else dict(outputs)
         skip = without_none(nodeFieldSelector=job_selector(job), outputParameters=supplied, message=message)
+        skip |= without_none(ignoreCleanup=ignore_cleanup or None, ignoreContinuation=ignore_continuation or None)
         return await perform_action(self._api, "Skip", name, skip, wait, timeout_seconds)
 
 

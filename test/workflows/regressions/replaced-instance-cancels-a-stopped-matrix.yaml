@@ -1,4 +1,4 @@
-# A replaced instance fails its matrix, even if the run is stopped afterwards.
+# A replaced instance cancels its matrix, also if the run is stopped afterwards.
 program:
   actions: {}
   workflows:

@@ -1,4 +1,4 @@
-# A gate that its group replaces makes cancelled() true, so a job with the condition for optional jobs does not pass it.
+# A job with the condition for optional jobs does not pass a gate that its group has replaced.
 program:
   actions: {}
   workflows:

@@ -1,4 +1,4 @@
-/** A job with the condition for optional jobs does not pass a gate that has no answer. */
+/** After a replaced job, neither a rollback nor the work that needs that job or its gate runs. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { workflows } from "#api/resources.ts";
@@ -39,7 +39,7 @@ test.each<[string, Record<string, JobSpec>]>([
   ["a gate", { approve: { ...gate, concurrency } }],
   ["a call with a gate", { approve: { uses: "review", concurrency } }],
   ["a job before a gate", { build, approve: { ...gate, needs: "build" } }],
-])("the replacement of %s makes cancelled() true for all later jobs", async (_, earlier) => {
+])("the replacement of %s lets only the jobs with always() run", async (_, earlier) => {
   await startAndReplace({
     ...earlier,
     deploy: after("approve", optional),
@@ -48,13 +48,45 @@ test.each<[string, Record<string, JobSpec>]>([
     release: after("approve", "cancelled()"),
   });
 
-  expect(await phases("deploy", "verify", "report", "release")).toEqual(["Skipped", "Skipped", "Running", "Running"]);
+  expect(await phases("deploy", "verify", "report", "release")).toEqual(["Skipped", "Skipped", "Running", "Skipped"]);
 });
 
-test("the replacement of a job without a gate does not start a rollback", async () => {
-  await startAndReplace({ build, report: after("build", "!cancelled()"), undo: after("build", "cancelled()") });
+test("the replacement of a running job starts neither a rollback nor the next job", async () => {
+  await startAndReplace({ build, next: after("build", optional), undo: after("build", "failure() || cancelled()") });
 
-  expect(await phases("report", "undo")).toEqual(["Running", "Skipped"]);
+  expect(await phases("next", "undo")).toEqual(["Skipped", "Skipped"]);
+});
+
+const inLine = { concurrency: { group: "release" } };
+
+test.each<[string, JobSpec]>([
+  ["a job", job(["s"], { ...inLine, "continue-on-error": true })],
+  ["a matrix", job(["s"], { ...inLine, strategy: { matrix: { n: [1] } } })],
+  ["a call", { uses: "plain", ...inLine }],
+  ["a called Workflow", { uses: "grouped" }],
+  ["a job of a called Workflow", { uses: "grouped-job" }],
+])("%s that is replaced while it waits is cancelled, and starts no rollback", async (_, deploy) => {
+  const specs = {
+    plain: { jobs: { a: job(["s"]) } },
+    grouped: { ...inLine, jobs: { a: job(["s"]) } },
+    "grouped-job": { jobs: { a: job(["s"], inLine) } },
+  };
+  for (const [name, spec] of Object.entries(specs))
+    await fixture.plane.create(workflows, { metadata: { name, namespace }, spec });
+
+  const later = {
+    undo: after("deploy", "failure()"),
+    next: after("deploy", optional),
+    report: after("deploy", "always()"),
+  };
+  const other = { gate: { ...gate, ...inLine } };
+  for (const [name, jobs] of Object.entries({ older: other, ci: { deploy, ...later }, newer: other })) {
+    await fixture.run(name, jobs);
+    await fixture.plane.elapse(2000);
+  }
+
+  expect((await fixture.status("ci")).jobs?.deploy).toMatchObject({ phase: "Cancelled", reason: "Superseded" });
+  expect(await phases("undo", "next", "report")).toEqual(["Skipped", "Skipped", "Running"]);
 });
 
 test.each<[string, object, () => Promise<unknown>]>([
@@ -73,14 +105,6 @@ test.each<[string, object, () => Promise<unknown>]>([
   await fixture.plane.elapse(2000);
   await fixture.finish("ci", "deploy", "s", "Cancelled");
   expect(await phases("deploy", "undo")).toEqual(["Cancelled", "Skipped"]);
-});
-
-test("a gate that asks despite a replacement decides about the jobs after it", async () => {
-  const approve = { ...gate, needs: "build", if: "always()" };
-  await startAndReplace({ build, approve, deploy: after("approve", optional) });
-
-  await fixture.requestAction("ci", "Resume");
-  expect(await phases("approve", "deploy")).toEqual(["Succeeded", "Running"]);
 });
 
 test("a Retry of one job asks a stopped gate again, even if another gate was replaced", async () => {

@@ -1,0 +1,108 @@
+/**
+ * Follows "Work after a gate" in docs/reference/workflow-rules.md, for conditions that consist of status functions or
+ * mention the results of all earlier gates.
+ */
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { Program } from "../generator/program.ts";
+import { hasStatusFunction, holds } from "./expressions.ts";
+import { isPause } from "./gate.ts";
+import { dependenciesOf, needsOf, required } from "./state.ts";
+
+/** A step or a job with a status function, after at least one gate that asks a question. */
+export interface LaterWork {
+  readonly part: JobSpec | StepSpec;
+  readonly gates: readonly EarlierGate[];
+}
+
+interface EarlierGate {
+  /** The ID of the job that contains the gate, if the later work is a job. */
+  readonly job?: string;
+  /** The expression for its result. */
+  readonly result: string;
+  readonly condition: JobSpec["if"];
+  /** The later job comes first after the gate, and depends on a job with a condition. */
+  readonly mayBeSkipped?: boolean;
+}
+
+const isQuestion = (step: StepSpec | undefined): boolean => step?.suspend !== undefined && !isPause(step.suspend);
+
+export const asks = (program: Program, { uses = "", steps = [] }: JobSpec): boolean =>
+  steps.some(isQuestion) || Object.values(program.workflows[uses]?.jobs ?? {}).some((job) => asks(program, job));
+
+function endsWithQuestion(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
+  const called = Object.entries(program.workflows[uses]?.jobs ?? {});
+  const isLast = (id: string) => !called.some(([, other]) => needsOf(other).includes(id));
+  return isQuestion(steps.at(-1)) || called.some(([id, job]) => isLast(id) && endsWithQuestion(program, job));
+}
+
+export const workflowsOf = ({ run, workflows }: Program): WorkflowSpec[] => [
+  { jobs: run.jobs ?? {} },
+  ...Object.values(workflows),
+];
+
+export function laterWork(program: Program): LaterWork[] {
+  const all = workflowsOf(program).flatMap((workflow) =>
+    Object.entries(workflow.jobs).flatMap(([id, job]) => [
+      { part: job, gates: gatesBeforeJob(program, workflow, id) },
+      ...laterSteps(job.steps ?? []),
+    ]),
+  );
+  return all.filter(({ part, gates }) => gates.length > 0 && hasStatusFunction(part.if));
+}
+
+const laterSteps = (steps: readonly StepSpec[]): LaterWork[] =>
+  steps.flatMap((part, index) => {
+    const gates = steps.slice(0, index).filter(isQuestion);
+    if (part.suspend) return [];
+    return { part, gates: gates.map((gate) => ({ result: `steps.${gate.id}.outcome`, condition: gate.if })) };
+  });
+
+function gatesBeforeJob(program: Program, workflow: WorkflowSpec, id: string): EarlierGate[] {
+  const earlier = [...new Set(dependenciesOf(workflow, id))];
+  const hasOptionalJob = earlier.some((other) => workflow.jobs[other]?.if !== undefined);
+  return earlier.flatMap((other) => {
+    const job = required(workflow.jobs[other]);
+    if (!asks(program, job)) return [];
+
+    const last = job.steps?.at(-1);
+    const isFirst = !earlier.some((between) => dependenciesOf(workflow, between).includes(other));
+    return {
+      job: other,
+      result: `needs.${other}.result`,
+      condition: isQuestion(last) && hasStatusFunction(last?.if) ? last?.if : job.if,
+      mayBeSkipped: isFirst && hasOptionalJob && endsWithQuestion(program, job),
+    };
+  });
+}
+
+/** Returns the status functions of a generated condition, without the tests of other values. */
+export const statusPartOf = (condition: JobSpec["if"]): string =>
+  /!?\w+\(\)( (&&|\|\|) !?\w+\(\))?/.exec(`${condition}`)?.[0] ?? "success()";
+
+const isTrueAfter = (condition: string, failure: boolean): boolean =>
+  holds(condition, {}, { success: !failure, failure, cancelled: false });
+
+export function isUnclear({ part, gates }: LaterWork): boolean {
+  const condition = statusPartOf(part.if);
+  return gates.some((gate) => {
+    if (`${part.if}`.includes(gate.result)) return false;
+
+    // A gate's condition can also be true because it mentions an earlier rejection.
+    const mentionsFailure = `${gate.condition}`.includes(" || needs.");
+    const asksAfter = [false, true].filter(
+      (failure) => mentionsFailure || isTrueAfter(statusPartOf(gate.condition), failure),
+    );
+    const runsIfApproved = asksAfter.some((failure) => isTrueAfter(condition, failure));
+    if (!runsIfApproved || !isTrueAfter(condition, true)) return false;
+    return condition !== "always()" || asksAfter.length === 2 || (gate.mayBeSkipped && asksAfter.includes(false));
+  });
+}
+
+export const toleratesRejection = (program: Program, job: JobSpec): boolean =>
+  Boolean(job["continue-on-error"]) && asks(program, job);
+
+/** Whether the compiler rejects a program, because some work could run without an approval. */
+export const hasUnclearWork = (program: Program): boolean =>
+  laterWork(program).some(isUnclear) ||
+  workflowsOf(program).some(({ jobs }) => Object.values(jobs).some((job) => toleratesRejection(program, job)));
