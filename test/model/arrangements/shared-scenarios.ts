@@ -40,7 +40,7 @@ const first = job([step("test")]);
 const exclusive = { group: "deploy", "cancel-in-progress": true };
 /** Jobs join a group in the order of their IDs, so `newer` replaces `build` and `first` before they start. */
 export const replaceable = { ...first, concurrency: exclusive };
-export const newer = replaceable;
+export const newer = { ...replaceable };
 const githubJob = job([{ id: "test", github: { step: { run: "true" } } }], { github: {} });
 export const calledWorkflows: Readonly<Record<string, WorkflowSpec>> = {
   inner: { inputs: { x: {} }, jobs: { inner: first } },
