@@ -172,8 +172,8 @@ export const annotations = {
   confinementReport: "kruntimes.io/confinement-report",
   /** Set to `true` on the Run of a step that shares its Pod. If the Run is confined, it cannot use files in /tmp. */
   denyTmp: "kruntimes.io/deny-tmp",
-  /** Set to `true` on a workspace of a run that started before 0.7.0, which promised never to save `$TMPDIR`. */
-  unsavedTmp: "kruntimes.io/unsaved-tmp",
+  /** Set to `true` on a workspace whose saves include `$TMPDIR`. Runs that started before 0.7.0 never save it. */
+  saveTmp: "kruntimes.io/save-tmp",
   /** On a Runtime, the time (RFC 3339) until which it keeps a Pod that only reads its artifact store. */
   readUntil: "kruntimes.io/read-until",
   /** On a Runtime, any value. When it changes, new runs install their dependencies again. */

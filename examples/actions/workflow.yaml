@@ -47,6 +47,8 @@ spec:
       needs: [deploy]
       # This job also runs after a Stop, but not after a Terminate.
       if: always()
+      # It reverses no other job, so a Retry can keep the result of `build`.
+      undoes: []
       runs-on: bash
       steps:
         - name: tidy

@@ -268,7 +268,7 @@ export function endsInGroup(end: Update<updates.JobFields, Cause<CannotStartReas
       guard: { type: "lostItsPlace", params: facts<GroupRejection> },
       target: "Cancelled",
       actions: write(cancel),
-      description: "The job was replaced before it started. Nothing has failed, so no rollback runs.",
+      description: "The job was replaced before it started. Nothing has failed, so `failure()` is false.",
       meta: { writer: "controller", reason: "Superseded" },
     },
     {

@@ -132,7 +132,7 @@ test("suspend, resume and a gate with an output, by hand", async () => {
   await cluster.until(workflowRuns, "gated", ({ status }) => status?.jobs?.a?.phase === "Suspended");
   expect((await krt("suspend", "gated")).code).toBe(0);
   expect(await phaseOf("gated")).toBe("Suspended");
-  const incomplete = await krt("resume", "gated");
+  const incomplete = await krt("resume", "gated", "--open-gates");
   expect(incomplete).toMatchObject({
     code: 1,
     err: expect.stringContaining('gate a/approve requires a value for the output "who"'),

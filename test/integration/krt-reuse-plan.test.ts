@@ -7,7 +7,7 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { apiVersion } from "#api/labels.ts";
 import { batches, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { leaveCluster } from "#test/support/archived-runs.ts";
+import { eventually } from "#system/testing/eventually.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
@@ -145,8 +145,15 @@ test("after a regular run has finished the work, a Retry is rejected, and krt re
   }
 
   // The archive remembers the later run after both have left the cluster.
-  await leaveCluster(cluster, "mail-1");
-  await leaveCluster(cluster, "mail-2");
+  for (const name of ["mail-1", "mail-2"]) {
+    await cluster.until(workflowRuns, name, isArchived);
+    await cluster.client.of(workflowRuns).delete({ name, namespace });
+    await eventually(`${name} leaves the cluster`, async () => {
+      const { items } = await cluster.client.of(workflowRuns).list({ namespace });
+      return items.every(({ metadata }) => metadata.name !== name);
+    });
+  }
+
   expect((await krt("workflow retry mail-1")).err).toContain(notice);
   expect((await krt("workflow retry mail-1 --ignore-continuation")).out).toContain("Workflow mail has changed");
 });

@@ -145,8 +145,8 @@ test("a step that outlasts a drain is not repeated without its server, but its c
 });
 
 test.each([
-  [{}, true],
-  [{ [annotations.unsavedTmp]: "true" }, false],
+  [{ [annotations.saveTmp]: "true" }, true],
+  [{}, false],
 ])(
   "a workspace with the annotations %j saves its TMPDIR: %s, and never the files next to it",
   async (marks, isSaved) => {

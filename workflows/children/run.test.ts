@@ -217,8 +217,8 @@ test("each attempt and collision has a distinct name that is stable across passe
 });
 
 test.each([
-  [{ rulesVersion: 2 }, undefined],
-  [{}, { "kruntimes.io/unsaved-tmp": "true" }],
+  [{ rulesVersion: 2 }, { "kruntimes.io/save-tmp": "true" }],
+  [{}, undefined],
 ])("only a run from before 0.7.0 keeps its TMPDIR out of the store: %j", (version, expected) => {
   const started = { ...owner, status: { phase: "Running" as const, startTime: "2026-01-01T00:00:00Z", ...version } };
   const workspace = childWorkspace({ owner: started, job: { id: "x", runsOn: "bash" }, jobAttempt: 1 });

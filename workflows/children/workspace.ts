@@ -39,8 +39,8 @@ export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorksp
     kind: persistentWorkspaces.kind,
     metadata: {
       ...childMeta(name, "workflow-workspace", ownership),
-      ...(hasFirstRules({ rulesVersion: rulesVersionOf(owner) }) && {
-        annotations: { [annotations.unsavedTmp]: "true" },
+      ...(!hasFirstRules({ rulesVersion: rulesVersionOf(owner) }) && {
+        annotations: { [annotations.saveTmp]: "true" },
       }),
       finalizers: [workspaceFinalizer],
     },

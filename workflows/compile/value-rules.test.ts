@@ -103,6 +103,21 @@ describe("Booleans in code", () => {
     expectRejected(withStep(code(shell, run)), /steps\[1\]\.run: 1:\d+: .* receives this Boolean as the string/);
   });
 
+  test.each(["if [ @ ]; then :; fi", "[[ -d a && ! @ ]]", '[ -n "@" ] && rm a', "while test @\ndo :; done"])(
+    "a shell rejects %s",
+    (run) => {
+      expectRejected(withStep(code("bash", run)), /this test only checks whether the text is empty/);
+    },
+  );
+
+  test.each(["[ @ = true ]", "[[ true == @ ]]", "npm test @", "echo -n @"])("a shell accepts %s", (run) => {
+    expect(errorsOf(withStep(code("bash", run)))).toEqual([]);
+  });
+
+  test.each(["inputs.flag != 'false'", "'True' == !inputs.note"])("the condition %s is rejected", (condition) => {
+    expectRejected({ if: `\${{ ${condition} }}` }, /is a Boolean, which never equals the string/);
+  });
+
   test.each([
     "inputs.untyped",
     "!inputs.note",

@@ -95,7 +95,19 @@ function typeOfOperation(node: Expr, types: ReadonlyMap<Expr, ValueType>): Value
 const isString = (type: ValueType | undefined): boolean =>
   type === "output" || type === "text" || type === "booleanText";
 
-function comparisonProblem({ operator }: Binary, operands: readonly (ValueType | undefined)[]) {
+const isQuotedBoolean = (node: Expr): boolean =>
+  node instanceof Literal &&
+  node.literal.kind === data.Kind.String &&
+  /^(?:true|false)$/i.test(node.literal.coerceString());
+
+function comparisonProblem({ operator, left, right }: Binary, operands: readonly (ValueType | undefined)[]) {
+  if (operands.includes("boolean") && [left, right].some(isQuotedBoolean)) {
+    return {
+      message: "this value is a Boolean, which never equals the string 'true' or 'false'",
+      advice: "Remove the quotes, as in VALUE == true.",
+    };
+  }
+
   const noun = operands.includes("output") ? "an output" : "this value";
   if (operands.includes("boolean") && operands.some(isString)) {
     return {

@@ -30,8 +30,14 @@ export function hasStatusFunction(work: { readonly if?: unknown }): boolean {
 /**
  * @param gated the IDs of the jobs that contain the gates to check, at any depth
  * @param isGate selects the gates to check among the steps
+ * @param hidesAnswer see {@link Gate.hidesAnswer}
  */
-export function* laterConditions(jobs: Jobs, gated: ReadonlySet<string>, isGate: IsGate): Generator<LaterCondition> {
+export function* laterConditions(
+  jobs: Jobs,
+  gated: ReadonlySet<string>,
+  isGate: IsGate,
+  hidesAnswer: (jobId: string) => boolean = () => false,
+): Generator<LaterCondition> {
   const { graph } = buildGraph(jobs, "");
   /** For each job, by lowercase name, the jobs that must succeed before it runs. */
   const prerequisites = new Map<string, ReadonlySet<string>>();
@@ -39,6 +45,7 @@ export function* laterConditions(jobs: Jobs, gated: ReadonlySet<string>, isGate:
     context: "needs",
     name,
     condition: conditionToAsk(jobs[name], isGate),
+    hidesAnswer: hidesAnswer(name),
     isDirect: needs.includes(name),
     guards: (other) => prerequisites.get(other)?.has(name) === true,
     earlier: new Set(ancestorsOf(name, graph).map((id) => id.toLowerCase())),
@@ -70,7 +77,7 @@ function conditionToAsk(job: PlainJob | undefined, isGate: IsGate): Expr | undef
 }
 
 /** Ignores the steps that kruntimes adds. */
-export const lastStepOf = (job: PlainJob | undefined): PlainStep | undefined =>
+const lastStepOf = (job: PlainJob | undefined): PlainStep | undefined =>
   job?.steps?.findLast(({ task }) => task?.phase !== "post");
 
 function* conditionsInJob(jobId: string, { steps = [] }: PlainJob, isGate: IsGate): Generator<LaterCondition> {

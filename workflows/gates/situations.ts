@@ -11,6 +11,8 @@ export interface Gate {
   readonly name: string;
   /** The condition under which it asks. */
   readonly condition: Expr | undefined;
+  /** It is a job in which a gate can ask after a failure, and no work in the job uses the answer. */
+  readonly hidesAnswer?: boolean;
   /** Whether the condition can read its result. */
   readonly isDirect: boolean;
   /** Whether the step or job with this lowercase name runs only after it has succeeded. */
@@ -28,7 +30,11 @@ export interface GateOutcome {
 }
 
 /** Whether a gate can ask when earlier work has failed, or when nothing has failed. */
-export function canAsk({ condition }: Pick<Gate, "condition">, hasOtherFailure: boolean): boolean {
+export function canAsk(
+  { condition, hidesAnswer }: Pick<Gate, "condition" | "hidesAnswer">,
+  hasOtherFailure: boolean,
+): boolean {
+  if (hidesAnswer && hasOtherFailure) return true;
   if (condition === undefined || !callsStatusFunction(condition)) return !hasOtherFailure;
 
   const status = { success: !hasOtherFailure, failure: hasOtherFailure, cancelled: false };

@@ -13,7 +13,21 @@ const after = (needs: string | string[], condition?: string): JobSpec => ({
   ...(condition !== undefined && { if: condition }),
 });
 
-const called: Record<string, Jobs> = { review: { ask: job(gate) }, release: { ship: job(gate, script) } };
+const optional = { ...job(gate), if: "run.attempt == 1" };
+const afterFailure = { ...job(gate), needs: "check", if: "failure()" };
+const gateAfterFailure = { ...gate, if: "failure()" };
+
+const called: Record<string, Jobs> = {
+  review: { ask: job(gate) },
+  release: { ship: job(gate, script) },
+  "asks-in-a-job": { check: job(script), ask: afterFailure },
+  "asks-in-a-step": { check: job(script, gateAfterFailure) },
+  restores: {
+    check: job(script),
+    ask: afterFailure,
+    restore: after("ask", "always() && needs.ask.result == 'success'"),
+  },
+};
 
 function errorsOf(jobs: Jobs, rulesVersion?: number) {
   const templates = { action: () => undefined, workflow: (name: string) => called[name] && { jobs: called[name] } };
@@ -26,9 +40,6 @@ const suggestionsFor = (jobs: Jobs): string[] =>
   [...(errorsOf(jobs)[0]?.advice ?? "").matchAll(/write if: (.*?)(?:\. To |$)/g)].map(
     ([, condition = ""]) => condition,
   );
-
-const optional = { ...job(gate), if: "run.attempt == 1" };
-const afterFailure = { ...job(gate), needs: "check", if: "failure()" };
 
 /** Each shape places a condition after a gate. */
 const shapes = {
@@ -71,7 +82,10 @@ test.each<Case>([
   ["a step", "success() || failure()"],
   ["a step after a gate with failure()", "failure()"],
   ["a step after a gate with failure()", "${{ failure() || cancelled() }}"],
+  ["a step after a gate with failure()", "always() && run.attempt == 1"],
+  ["a step after a gate with failure()", "failure() && steps.ask.outcome != 'skipped'"],
   ["a step after a gate with always()", "always()"],
+  ["a job", "!cancelled() && needs.ask.result != 'cancelled'"],
   ["a job", "!cancelled()"],
   ["a job", "always() && needs.deploy.result != 'failure'"],
   ["a job after a gate with failure()", "failure()"],
@@ -138,9 +152,21 @@ test("a rejected gate has no outputs, so a test for another answer is not enough
   expect([errorsWith("== 'yes'").length, errorsWith("!= 'no'").length]).toEqual([0, 1]);
 });
 
-test("a job cannot see the answer to a gate at the end of a failed job", () => {
-  const [error] = errorsOf({ a: job(script, { ...gate, if: "failure()" }), restore: after("a", "failure()") });
+test.each<[string, JobSpec]>([
+  ["its last step", job(script, gateAfterFailure)],
+  ["a step before its cleanup", job(script, gateAfterFailure, { ...script, if: "always()" })],
+  ["a job of a called Workflow", { uses: "asks-in-a-job" }],
+  ["a step of a called Workflow", { uses: "asks-in-a-step" }],
+])("a later job cannot see the answer that a failed job got in %s", (_, a) => {
+  const [error] = errorsOf({ a, restore: after("a", "failure()") });
   expect(error?.advice).toContain("move the gate to this job");
+});
+
+test.each<[string, JobSpec]>([
+  ["a step", job(script, gateAfterFailure, { ...script, if: "failure() && steps.ask.outcome == 'success'" })],
+  ["a job of a called Workflow", { uses: "restores" }],
+])("a later job may report a failure if %s has used the answer", (_, a) => {
+  expect(errorsOf({ a, notify: after("a", "failure()") })).toEqual([]);
 });
 
 test.each<[string, JobSpec]>([

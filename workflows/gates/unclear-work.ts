@@ -1,18 +1,17 @@
 /** Rejects the work after a gate that could run without an approval, unless it is clearly cleanup. */
 import type { Expr } from "@actions/expressions";
+import { Binary } from "@actions/expressions/ast";
 import { invalid, tooLong } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../compile/field-error.ts";
-import { requirementsOf, truthIn } from "../expressions/partial.ts";
-import { callsStatusFunction, usageOf } from "../expressions/usage.ts";
+import { literalText, requirementsOf, truthIn } from "../expressions/partial.ts";
+import { callsStatusFunction, childrenOf, usageOf } from "../expressions/usage.ts";
 import type { PlainJob, PlainStep } from "../plain/model.ts";
 import type { JobPlan } from "../plan.ts";
 import {
   canRunAfter,
   checkCost,
   findUnanswered,
-  hasStatusFunction,
   type LaterCondition,
-  lastStepOf,
   laterConditions,
   maxCheckCost,
 } from "./later-conditions.ts";
@@ -42,7 +41,9 @@ export function unclearWorkErrors(definition: Definition): FieldError[] {
     return [tooLong(path, message, "Move some jobs to a called Workflow.")];
   }
 
-  const conditionErrors = laterConditions(jobs, ids, isQuestion).flatMap((later) => errorsOf(later, definition));
+  const hidden = new Set(gated.filter((job) => questionsOf(job).hidesAnswer).map(({ id }) => id));
+  const conditions = laterConditions(jobs, ids, isQuestion, (id) => hidden.has(id));
+  const conditionErrors = conditions.flatMap((later) => errorsOf(later, definition));
   return [...gated.flatMap(toleranceErrors), ...conditionErrors.take(maxErrors)];
 }
 
@@ -79,21 +80,31 @@ function errorsOf(later: LaterCondition, definition: Definition): FieldError[] {
   if (unanswered === undefined) return [];
 
   const message = `this condition is false if ${describe(unanswered)} is rejected, but can be true if the gate has no answer, for example because the run is stopped`;
-  const advice = `To require the approval, write if: ${operand(written)} && ${approvalCheck(unanswered, later, definition)}`;
+  const advice = `To require the approval, write if: ${requiring(written, approvalCheck(unanswered, later, definition))}`;
   return [invalid(path, message, advice)];
 }
 
-/** Whether a condition can be true after either answer, and neither mentions the answer nor is plain cleanup. */
+/** Whether a condition can be true after either answer, and neither names the rejection nor is plain cleanup. */
 function isUnclear(gate: Gate, { jobId }: LaterCondition, tree: Expr, definition: Definition): boolean {
   const ignoresAnswer = [false, true].some(
     (hasOtherFailure) =>
       canRunAfter(gate, "success", tree, hasOtherFailure) && canRunAfter(gate, "failure", tree, hasOtherFailure),
   );
-  if (!ignoresAnswer || readsResult(tree, (name) => name === gate.name.toLowerCase(), gate)) return false;
+  if (!ignoresAnswer || namesRejection(tree, gate)) return false;
 
-  // In these cases, guarded work needs a status function too, so `always()` does not identify cleanup.
-  const alwaysAsks = canAsk(gate, false) && canAsk(gate, true);
-  return alwaysAsks || followsOptionalJob(gate, jobId, definition) || !isAlways(tree, gate);
+  // After a failure, guarded work needs a status function too. Only a bare `always()` then identifies cleanup, and
+  // only if the gate never asks otherwise.
+  if (canAsk(gate, true)) return canAsk(gate, false) || truthIn({ status: {} }, tree) !== true;
+  return followsOptionalJob(gate, jobId, definition) || !isAlways(tree, gate);
+}
+
+/** Whether a condition contains `RESULT == 'failure'` for the gate. */
+function namesRejection(tree: Expr, gate: Gate): boolean {
+  const operands = childrenOf(tree);
+  if (!(tree instanceof Binary)) return operands.some((operand) => namesRejection(operand, gate));
+
+  const isRejection = tree.operator.lexeme === "==" && operands.some((operand) => literalText(operand) === "failure");
+  return isRejection && readsResult(tree, (name) => name === gate.name.toLowerCase(), gate);
 }
 
 const readsResult = (tree: Expr, isWanted: (name: string) => boolean, gate: Gate): boolean =>
@@ -130,11 +141,8 @@ const resultOf = ({ context, name }: Gate): string =>
   context === "steps" ? `steps.${name}.outcome` : `needs.${name}.result`;
 
 function bothReadings(written: string, gate: Gate, later: LaterCondition, definition: Definition): string {
-  const last = gate.context === "needs" ? lastStepOf(definition.jobs[gate.name]) : undefined;
-  // A job that has already failed has the same result after either answer.
-  const hidesAnswer = last !== undefined && isQuestion(last) && hasStatusFunction(last) && canAsk(gate, true);
   const check = approvalCheck({ ...gate, isDirect: true }, later, definition);
-  const guarded = hidesAnswer ? "move the gate to this job" : `write if: ${operand(written)} && ${check}`;
+  const guarded = gate.hidesAnswer ? "move the gate to this job" : `write if: ${requiring(written, check)}`;
   const cleanup = written.replace(statusCall, (call) => `(${call} || ${resultOf(gate)} == 'failure')`);
   const first = gate.isDirect ? "" : `Add ${gate.name} to needs. `;
   return `${first}To require the approval, ${guarded}. To run after a rejection too, write if: ${cleanup}`;
@@ -157,5 +165,9 @@ const sourceOf = (condition: unknown): string =>
     .trim()
     .replace(/^\$\{\{ ?| ?\}\}$/g, "");
 
-/** In YAML, a leading ! starts a tag, and a leading quote starts a string. */
-const operand = (condition: string): string => (/^[!']|\|\|/.test(condition) ? `(${condition})` : condition);
+function requiring(written: string, check: string): string {
+  const terms = written.includes("||") ? [`(${written})`] : written.split(" && ");
+  const condition = [...terms, ...check.split(" && ").filter((term) => !terms.includes(term))].join(" && ");
+  // In YAML, a leading ! starts a tag, and a leading quote starts a string.
+  return /^[!']/.test(condition) ? `\${{ ${condition} }}` : condition;
+}

@@ -1,6 +1,6 @@
 /**
- * Python and JavaScript receive every value as a string, and treat the string "false" as true. The code around a
- * Boolean must therefore show that the author expects a string.
+ * A script receives every value as a string. Python, JavaScript and a shell's `test` treat the string "false" as true,
+ * so the code around a Boolean must show that the author expects a string.
  */
 import type { Expression } from "../expressions/compile.ts";
 import { isFalseText } from "../expressions/types.ts";
@@ -42,6 +42,20 @@ const tests: readonly Form[] = [
   [/(?:[(,:]|[^!=<>]=|\breturn) *$/, /^ *(?:\?(?![?.])|&&)/],
 ];
 
+/** Matches the start of a shell's test, up to its only operand. The group is the option that tests for empty text. */
+const shellTestStart =
+  /(?:^|[\n;&|(!]|\b(?:if|elif|while|until))\s*(?:test|\[|\[\[(?: [^\]\n]*(?:&&|\|\|))?) +(?:! +)?(-[nz] +)?"?$/;
+
+const shellTestEnd = /^"? *(?:[\];]|&&|\|\||\r?\n|$)/;
+
+function useInShell(before: string, after: string): BooleanUse | undefined {
+  const start = shellTestEnd.test(after) ? shellTestStart.exec(before) : null;
+  if (start === null) return undefined;
+  return start[1] === undefined ? "tested" : "other";
+}
+
+const isShell = (language: Language): boolean => language === "bash" || language === "sh";
+
 /** The number of characters to examine on each side of a value. */
 const contextLength = 200;
 
@@ -50,11 +64,15 @@ export function booleanUseOf(
   text: string,
   { start, end, types }: Expression,
   placement: Placement | undefined,
+  language: Language,
 ): BooleanUse | undefined {
-  if (types === undefined || placement === undefined || !("isOperand" in placement)) return undefined;
+  if (types === undefined || placement === undefined) return undefined;
 
   const before = text.slice(Math.max(0, start - contextLength), start);
   const after = text.slice(end, end + contextLength);
+  if (isShell(language)) return useInShell(before, after);
+  if (!("isOperand" in placement)) return undefined;
+
   const has = (forms: readonly Form[]) => forms.some(([left, right]) => right.test(after) && left.test(before));
   if (has(explicitForms)) return undefined;
   if (has(booleanComparisons)) return "comparedWithBoolean";
@@ -70,10 +88,16 @@ export function booleanProblem(
   if (use === undefined) return undefined;
 
   const value = `\${{ ${source.trim().replace(/\s+/g, " ")} }}`;
+  const type = types?.get(tree);
+  const isBoolean = type === "boolean" || type === "booleanText";
+  if (isShell(language)) {
+    const message = 'this test only checks whether the text is empty, and neither "true" nor "false" is empty';
+    return isBoolean ? { message, advice: `Write [ ${value} = true ].` } : undefined;
+  }
+
   const [name, equals, parse, text] =
     language === "python" ? ["Python", "==", "json.loads", "str"] : ["JavaScript", "===", "JSON.parse", "String"];
-  const type = types?.get(tree);
-  if (type === "boolean" || type === "booleanText") {
+  if (isBoolean) {
     return {
       message: `${name} receives this Boolean as the string "true" or "false", and treats both strings as true`,
       advice: `For a Boolean, write ${value} ${equals} "true" or ${parse}(${value}). For the string, write ${text}(${value}).`,

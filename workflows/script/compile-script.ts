@@ -22,7 +22,7 @@ export interface ScriptVariable {
   readonly words?: WordsForm;
   /** The positions in a shell script that the value must be checked against when it is known. */
   readonly sites?: readonly Site[];
-  /** How Python or JavaScript code uses the value, which decides whether the value may be false. */
+  /** How the script uses the value, which decides whether the value may be false. */
   readonly uses?: readonly BooleanUse[];
 }
 
@@ -108,7 +108,7 @@ function replace(template: Template, language: Language, path: string, taken: It
     return { ok: false as const, errors: [located(path, text, placements.offset, placements)] };
   }
 
-  const uses = expressions.map((expression, index) => booleanUseOf(text, expression, placements[index]));
+  const uses = expressions.map((expression, index) => booleanUseOf(text, expression, placements[index], language));
   const errors = expressions.flatMap((expression, index) => {
     const placement = placements[index];
     const problem =

@@ -1,6 +1,6 @@
 /** Makes a shell script stop at the first command that fails, even if that command is inside a pipeline. */
 
-/** Also matches a `|` in quotes or in a `case` pattern, which does no harm. */
+/** Also matches a `|` in quotes or in a `case` pattern, so such a script needs `pipefail` too. */
 const pipe = /(?<!\|)\|(?!\|)/;
 
 /** These options make bash treat `echo`, braces and `$(...)` as dash does. `$-` has the options of the `#!` line. */

@@ -51,9 +51,12 @@ export function progressOfNeeds(job: JobPlan, jobs: Jobs, isEnding: boolean): Pr
   };
 }
 
-/** Whether a newer member of a concurrency group has cancelled one of a job's direct or indirect dependencies. */
-export const followsReplacedJob = ({ ancestors }: JobPlan, jobs: Jobs): boolean =>
-  ancestors.some((id) => wasReplaced(memberOf(jobs, id)));
+/**
+ * Whether a newer member of a concurrency group has cancelled one of a job's direct or indirect dependencies. GitHub
+ * has no rule for such jobs.
+ */
+export const followsReplacedJob = ({ ancestors, github }: JobPlan, jobs: Jobs): boolean =>
+  github === undefined && ancestors.some((id) => wasReplaced(memberOf(jobs, id)));
 
 /** @param inputs from `inputValues` */
 export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: WorkflowPlan): RunValues {

@@ -1,15 +1,17 @@
+import { hasFirstRules, rulesVersionOf } from "#api/workflows/rules-version.ts";
 import { type jobMachine, newJob } from "#machines/job/machine.ts";
 import type { Slots } from "#machines/job/start.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
+import { wasReplaced } from "#machines/work/derive.ts";
 import { parseTime } from "#util/time.ts";
 import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
 import { whyNotSelected } from "#workflows/reuse/selection.ts";
 import { followsReplacedJob, memberOf, progressOfNeeds } from "#workflows/values/values.ts";
 import { holdsGroup, rejectionReason, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
-import { type JobContext, jobValuesOf } from "./context.ts";
+import { type JobContext, type Jobs, jobValuesOf } from "./context.ts";
 import { isReusePending, whyNotCompared } from "./observe-reuse.ts";
 import { isSourcePending, sourceFailure, whyAlreadyFetched } from "./observe-source.ts";
 import { cancelFacts, continuedMarker } from "./observe-stop.ts";
@@ -75,11 +77,7 @@ export function observeIf(context: JobContext, findLeftOut: () => string | undef
   const { job, jobs, instance, runStop, isSuspended, now } = context;
   const isStopping = runStop?.hasCleanupJobs === true;
   // The condition applies to a matrix as a whole, and was true when the matrix started. It can be false after a Skip.
-  const evaluate = (isCancelled: boolean): ConditionResult =>
-    instance
-      ? { ok: true, holds: true }
-      : evaluateIf(job.if, () => ({ ok: true, values: jobValuesOf(context) }), progressOfNeeds(job, jobs, isCancelled));
-  const result = evaluate(isStopping);
+  const result: ConditionResult = instance ? { ok: true, holds: true } : evaluateIn(context, isStopping);
   const dependencies = [...new Set([...job.needs, ...job.ancestors])].map((id) => {
     const { phase, continued } = memberOf(jobs, id) ?? newJob();
     return { id, phase, ...(continued && { continued }) };
@@ -90,11 +88,30 @@ export function observeIf(context: JobContext, findLeftOut: () => string | undef
     ...(!result.ok && continuedMarker(context)),
     ...(leftOut !== undefined && { leftOut }),
     dependencies,
-    ...(followsReplacedJob(job, jobs) && { valueIfCancelled: ifResult(job.if, evaluate(true)).value === true }),
+    ...(followsReplacedJob(job, jobs) && { valueIfCancelled: instance !== undefined || ignoresReplacement(context) }),
     isSuspended,
     ...(whySuperseded(context.membership) !== undefined && { isRejectedByGroup: true }),
     now,
   };
+}
+
+function evaluateIn(context: JobContext, isCancelled: boolean): ConditionResult {
+  const { job, jobs } = context;
+  return evaluateIf(
+    job.if,
+    () => ({ ok: true, values: jobValuesOf(context) }),
+    progressOfNeeds(job, jobs, isCancelled),
+  );
+}
+
+/** The conditions of a run that started before 0.7.0 expect a replaced job to fail, so they must also allow that. */
+function ignoresReplacement(context: JobContext): boolean {
+  const holdsWith = (jobs: Jobs) => ifResult(context.job.if, evaluateIn({ ...context, jobs }, true)).value === true;
+  if (!hasFirstRules({ rulesVersion: rulesVersionOf(context.run) })) return holdsWith(context.jobs);
+
+  const replaced = Object.entries(context.jobs).filter(([, job]) => wasReplaced(job));
+  const failed = Object.fromEntries(replaced.map(([id, job]) => [id, { ...job, phase: "Failed" as const }]));
+  return holdsWith(context.jobs) && holdsWith({ ...context.jobs, ...failed });
 }
 
 export interface StartError {

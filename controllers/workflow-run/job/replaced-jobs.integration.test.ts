@@ -1,7 +1,7 @@
 /** After a replaced job, neither a rollback nor the work that needs that job or its gate runs. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { workflows } from "#api/resources.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
 import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
 let fixture: ActionFixture;
@@ -55,6 +55,18 @@ test("the replacement of a running job starts neither a rollback nor the next jo
   await startAndReplace({ build, next: after("build", optional), undo: after("build", "failure() || cancelled()") });
 
   expect(await phases("next", "undo")).toEqual(["Skipped", "Skipped"]);
+});
+
+test("in a run that started before 0.7.0, a replaced job still holds back the work that a failure would", async () => {
+  await fixture.run("ci", { build, next: after("build", "!failure()"), report: after("build", "always()") });
+  const status = { rulesVersion: null };
+  await fixture.plane.client.of(workflowRuns).patch({ name: "ci", namespace }, { status }, { subresource: "status" });
+  await fixture.run("newer", { gate: { ...gate, concurrency } });
+  await fixture.plane.elapse(2000);
+  await fixture.finish("ci", "build", "s", "Cancelled");
+  await fixture.plane.elapse(2000);
+
+  expect(await phases("next", "report")).toEqual(["Skipped", "Running"]);
 });
 
 const inLine = { concurrency: { group: "release" } };

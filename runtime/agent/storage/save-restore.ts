@@ -60,7 +60,7 @@ export async function saveFiles(
     await prepareWorkspace(files, layout, { uid, used });
     // After a cancellation, a Run may already be using its TMPDIR.
     signal.throwIfAborted();
-    if (workspace.metadata.annotations?.[annotations.unsavedTmp] !== "true") await includeSharedTmp(files, layout);
+    if (workspace.metadata.annotations?.[annotations.saveTmp] === "true") await includeSharedTmp(files, layout);
   });
   // The next Pod has the same packages, so they are saved only if the job has changed them.
   await context.pools.environments.release(layout.reserved);

@@ -66,10 +66,18 @@ export function waitingCases<Event extends { readonly type: string }>(
     ];
   };
 
-  const afterReplacement = (condition: string, valueIfCancelled: boolean): Case<Objects, Event | CommonJobEvent> => {
+  const afterReplacement = (
+    condition: string,
+    valueIfCancelled: boolean,
+    run: Objects["run"] = {},
+  ): Case<Objects, Event | CommonJobEvent> => {
     const all = dependencies.map((each) => (each.id === "root" ? ({ ...each, phase: "Cancelled" } as const) : each));
     return [
-      { plan: planWith({ ...build, if: condition }), jobs: { root: { phase: "Cancelled", reason: "Superseded" } } },
+      {
+        plan: planWith({ ...build, if: condition }),
+        run,
+        jobs: { root: { phase: "Cancelled", reason: "Superseded" } },
+      },
       { ...needsDone, needs: all.map(({ phase }) => phase) },
       { ...ifTrue, dependencies: all, checksStatus: true, message: containing(condition), valueIfCancelled },
       resolved,
@@ -91,6 +99,10 @@ export function waitingCases<Event extends { readonly type: string }>(
     "the job handles a failure": after("left", { phase: "Failed" }, true, "failure()"),
     "there is no failure to handle": after("left", done, false, "failure()"),
     "the job follows a replaced job": afterReplacement("!cancelled()", false),
+    "the job of a run from before 0.7.0 would not follow a failure": afterReplacement("!failure()", false, {
+      startTime: timestamp(now),
+      rulesVersion: 1,
+    }),
     "the job cleans up after a replaced job": afterReplacement("always()", true),
     "the condition is invalid": [
       { plan: planWith({ ...build, if: "fromJSON('{')", "continue-on-error": true }) },
