@@ -244,7 +244,7 @@ const workflow = {
     "The gate excludes the users who submitted the run or changed its inputs, but one of them was not recorded.",
     "Check the webhook with krt doctor, and then start a new run.",
   ],
-  GateStopped: ["The gate (approval step) was stopped.", "See the status message for the cause."],
+  GateStopped: ["The gate (approval step) was rejected or stopped.", "See the status message for the cause."],
   TimedOut: [
     "The run exceeded spec.timeout.",
     "Increase spec.timeout of the WorkflowRun or its Workflow, or make the jobs faster.",
@@ -391,7 +391,7 @@ const action = {
   ],
   CleanupHasRun: [
     "A Retry or a Skip would keep work that a cleanup job without undoes may have reversed. Nothing was changed.",
-    "To repeat that work too, use krt workflow retry NAME --all-jobs. If the cleanup has reversed nothing, add --ignore-cleanup. To decide for later runs, set undoes on the cleanup job.",
+    "To repeat that work too, use krt workflow retry NAME --all-jobs. If the cleanup has reversed nothing, add --ignore-cleanup. For later runs, list the jobs that it reverses in its undoes, or set undoes: [] if there are none.",
   ],
   InvalidNodeFieldSelector: [
     "The selector is malformed or uses an unknown field.",

@@ -19,6 +19,7 @@ import { clusterWords } from "./options.ts";
 const transientReasons: readonly (string | undefined)[] = [
   "Stopped",
   "Terminated",
+  "ApprovalTimedOut",
   "WorkspaceLost",
   "AttemptLost",
   "PodLost",
@@ -46,6 +47,9 @@ function howToContinue({ run, used }: RunTree, cluster: ClusterContext, actionMe
 
   const failures = failuresOf(run, used);
   if (failures.length === 0 && !wasInterrupted(status)) return reuseAdvice(run, cluster);
+
+  // A Retry would fail in the same way.
+  if (failures.some(({ reason }) => reason === "EnvironmentNotAllowed")) return [];
 
   const needsFix = status.reason === "TimedOut" || failures.some(({ reason }) => !transientReasons.includes(reason));
   const afterFix = needsFix ? reuseAdvice(run, cluster) : [];

@@ -102,6 +102,7 @@ spec:
     report:
       needs: [build, publish]
       if: always()
+      undoes: []
       runs-on: bash
       steps:
         - name: say

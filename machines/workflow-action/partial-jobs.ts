@@ -2,6 +2,7 @@
  * The rules for keeping the finished work of a job that did not succeed. Each rule returns why the work cannot be kept.
  */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { listOf } from "#util/list-of.ts";
 
 export interface WorkspaceFacts {
   readonly mode: PersistentWorkspace["spec"]["mode"];
@@ -29,8 +30,8 @@ interface StepFacts {
   readonly hasServices: boolean;
   readonly isGithubJob: boolean;
   readonly attemptUse: AttemptUse;
-  /** A step that ran after the failed step. */
-  readonly laterStep?: string | undefined;
+  /** The steps that ran after the failed step. */
+  readonly laterSteps: readonly string[];
   /** The last finished step of a job or an Action that was stopped or timed out, if its `if` has a status function. */
   readonly conditionalStep?: string | undefined;
 }
@@ -80,14 +81,18 @@ const outdatedWork: Rule = ({ reopenedNeed, isWholeMatrixReopened, undoneBy }) =
 /** Advises `ignoreCleanup` only if the job could then continue. */
 function overrideAdvice(job: PartialJob): string {
   const obstacle = uncertainCondition(job) ?? lostWork(job);
-  return obstacle ? `also, ${obstacle}` : "if it has undone nothing, set ignoreCleanup (--ignore-cleanup)";
+  return obstacle ? `also, ${obstacle}` : "if nothing was undone, set ignoreCleanup (--ignore-cleanup)";
 }
 
 const cleanupStep: Rule = (job, ignoreCleanup) => {
   const { steps } = job;
-  if (steps?.laterStep === undefined) return undefined;
+  if (!steps?.laterSteps.length) return undefined;
 
-  const explanation = `the later step "${steps.laterStep}" has run, and may have undone earlier steps`;
+  // `ignoreCleanup` accepts all of this work, so the user must see all of it.
+  const work = steps.laterSteps.map((name) => `step "${name}"`);
+  if (job.cleanupJob !== undefined) work.push(`job "${job.cleanupJob}"`);
+
+  const explanation = `${listOf(work, 10)} ran after it, and may have undone earlier steps`;
   // The last steps of a GitHub job always remove what its actions have set up.
   if (steps.isGithubJob) return explanation;
   return ignoreCleanup ? undefined : `${explanation}; ${overrideAdvice(job)}`;

@@ -144,6 +144,16 @@ test("every step after a gate must be clear, and may rely on an earlier step tha
   expect(errorsWith("failure() && steps.restore.outcome == 'success'")).toEqual([]);
 });
 
+test("the advice for a rollback after an optional gate requires the guarded work, and not the absence of failures", () => {
+  const approve = { ...gate, name: "approve", if: "run.attempt == 1" };
+  const earlier = [approve, { ...script, name: "ship" }, gateAfterFailure];
+  const withRollback = (condition: string) => ({ a: job(...earlier, { ...script, if: condition }) });
+
+  const [condition = ""] = suggestionsFor(withRollback("failure() || steps.ask.outcome == 'failure'"));
+  expect(condition).toBe("(failure() || steps.ask.outcome == 'failure') && steps.ship.outcome != 'skipped'");
+  expect(errorsOf(withRollback(condition))).toEqual([]);
+});
+
 test("a rejected gate has no outputs, so a test for another answer is not enough", () => {
   const ask = { ...gate, suspend: { outputs: { ok: {} } } };
   const errorsWith = (check: string) =>

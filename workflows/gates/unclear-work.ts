@@ -155,6 +155,15 @@ function approvalCheck(gate: Gate, { jobId, step }: LaterCondition, { jobs }: De
   const own = gate.context === "steps" ? jobs[jobId]?.steps?.find(({ name }) => name === gate.name) : jobs[gate.name];
   const isRequired = own?.if === undefined || canAsk(gate, true);
   if (gate.isDirect && isRequired) return `${resultOf(gate)} == 'success'`;
+
+  // A rollback cannot exclude every failure, but it can require the work that the gate guards.
+  if (/(?<!!\s*)\bfailure\(/i.test(sourceOf((step ?? jobs[jobId])?.if))) {
+    const job = jobs[jobId];
+    const names = gate.context === "steps" ? job?.steps?.map(({ name }) => name) : job?.needs;
+    const guarded = names?.find((name) => gate.guards(name.toLowerCase()));
+    return guarded ? `${resultOf({ ...gate, name: guarded })} != 'skipped'` : `${resultOf(gate)} == 'success'`;
+  }
+
   // The status functions of a step describe only its own job.
   return step && gate.context === "needs" ? "run.reason == ''" : "!failure() && !cancelled()";
 }
@@ -166,7 +175,8 @@ const sourceOf = (condition: unknown): string =>
     .replace(/^\$\{\{ ?| ?\}\}$/g, "");
 
 function requiring(written: string, check: string): string {
-  const terms = written.includes("||") ? [`(${written})`] : written.split(" && ");
+  const isEnclosed = /^\((?:[^()]|\([^()]*\))*\)$/.test(written);
+  const terms = written.includes("||") && !isEnclosed ? [`(${written})`] : written.split(" && ");
   const condition = [...terms, ...check.split(" && ").filter((term) => !terms.includes(term))].join(" && ");
   // In YAML, a leading ! starts a tag, and a leading quote starts a string.
   return /^[!']/.test(condition) ? `\${{ ${condition} }}` : condition;

@@ -173,7 +173,7 @@ test("the Retry is rejected after a cleanup step", async () => {
   await fixture.run("ci", { a: withStep("undo", "failure()") });
   await failCheck();
   await fixture.finish("ci", "a", "undo");
-  await expectRejection('the later step "undo" has run');
+  await expectRejection('step "undo" ran after it');
   expect((await retry({ ignoreCleanup: true })).message).toContain("continues from a/check");
 });
 
@@ -196,7 +196,7 @@ test("ignoreCleanup applies to the cleanup steps and jobs of a called Workflow",
   await fixture.finish(child, "a", "check", "Failed");
   await fixture.finish(child, "a", "report");
   await fixture.finish(child, "b", "notify");
-  await expectRejection('the later step "report" has run');
+  await expectRejection('step "report" and job "b" ran after it');
   expect((await retry({ ignoreCleanup: true })).message).toContain("continues from call/a/check");
   const { steps = [] } = (await fixture.status(child)).jobs?.a ?? {};
   expect(steps.map(({ phase }) => phase)).toEqual(["Succeeded", "Running", "Waiting"]);

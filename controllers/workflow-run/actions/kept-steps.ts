@@ -85,7 +85,7 @@ interface Split {
    * finished steps.
    */
   readonly finished: readonly StepStatus[];
-  readonly laterStep: string | undefined;
+  readonly laterSteps: readonly string[];
   readonly conditionalStep: string | undefined;
 }
 
@@ -102,7 +102,13 @@ function splitAtFailedStep(plans: readonly StepPlan[], { phase, reason, steps = 
   const wasStopped = phase !== "Failed" || reason === "Timeout";
   return {
     finished,
-    laterStep: steps.slice(index + 1).find(hasRun)?.name ?? inner?.laterStep,
+    laterSteps: [
+      ...(inner?.laterSteps ?? []),
+      ...steps
+        .slice(index + 1)
+        .filter(hasRun)
+        .map(({ name }) => name),
+    ],
     conditionalStep: wasStopped && previous?.if?.asksStatus ? previous.name : inner?.conditionalStep,
   };
 }

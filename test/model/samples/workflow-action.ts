@@ -68,7 +68,7 @@ const reuses = (["Available", "Expired", "Deleted"] as const).map((state) => ({
   repeatCommand: "krt workflow retry ci --job make",
 }));
 export const partialJob = { id: "a", callers: [], hasChangedInputs: false, isWholeMatrixReopened: false };
-export const stepFacts = { hasServices: false, isGithubJob: false, attemptUse: { isUsedLater: false } };
+export const stepFacts = { laterSteps: [], hasServices: false, isGithubJob: false, attemptUse: { isUsedLater: false } };
 const steps = { ...stepFacts, workspace: { mode: "RuntimePodLocal", phase: "Bound" } } as const;
 const call = { hasResults: true, hasMoved: false, passesRunAttempt: false };
 const partialJobs = [
@@ -76,14 +76,14 @@ const partialJobs = [
   { steps, hasChangedInputs: true },
   { steps, reopenedNeed: "b" },
   { steps, isWholeMatrixReopened: true },
-  { steps: { ...steps, laterStep: "undo" } },
+  { steps: { ...steps, laterSteps: ["undo"] } },
   { steps: { ...steps, conditionalStep: "publish" } },
   { steps: { ...steps, hasServices: true } },
   { steps: { ...steps, openSession: "shell" } },
   { steps: stepFacts },
   { steps, undoneBy: "undo" },
   { steps, cleanupJob: "undo" },
-  { steps: { ...steps, laterStep: "undo", isGithubJob: true } },
+  { steps: { ...steps, laterSteps: ["undo"], isGithubJob: true } },
   { steps: { ...steps, attemptUse: { isUsedLater: true } } },
   { steps: { ...steps, attemptUse: { finishedStep: "one", isUsedLater: false } } },
   { steps: { ...steps, attemptUse: { finishedStep: "one", isUsedLater: true } } },

@@ -441,8 +441,8 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     { make: { phase: "Failed" }, use: jobWithSteps("Failed", "Succeeded") },
   ),
   "a Retry from the failed step after a cleanup step": fromFailedStep(
-    'the later step "three" has run, and may have undone earlier steps; also, its workspace no longer exists',
-    { steps: { ...stepFacts, laterStep: "three" } },
+    'step "three" ran after it, and may have undone earlier steps; also, its workspace no longer exists',
+    { steps: { ...stepFacts, laterSteps: ["three"] } },
     { make: jobWithSteps("Failed", "Succeeded", "Failed", "Succeeded") },
   ),
   "a Retry from the failed step after a cleanup job": {
