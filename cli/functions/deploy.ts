@@ -47,8 +47,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
       "Loads a function from a file (.py, .mjs, .js, .ts or .sh), a folder or a Git repository into warm Pods, and waits until it " +
         "receives all calls. The previous revision serves until then, and keeps serving if the new code fails to load. The " +
         "function keeps its number of replicas unless you set it. A new function has one replica. It also keeps its requests, " +
-        "the variables that read a Secret or a ConfigMap, and the fields that have no flag. Repeat all other flags, such as " +
-        "--env, in every deployment.",
+        "its variables, and the fields that have no flag. Repeat all other flags, such as --limit, in every deployment.",
     )
     .argument("<FILE|DIR|URL>", "file, folder or Git repository that contains the handler")
     .option(

@@ -120,14 +120,18 @@ describe.each([
     await client.deleteFunction(name);
   });
 
-  test("a deployment of code keeps a Secret and the requests, until it removes them", async () => {
+  test("a deployment of code keeps the variables and the requests, until it removes them", async () => {
     const client = clientOf();
     const name = `${prefix}-secret`;
     const from = await save(`${name}.py`, readsPassword);
-    await client.deployFunction(name, { from, env: { PASSWORD: { valueFrom } }, requests: { runs: 2 } });
+    await client.deployFunction(name, { from, env: { PASSWORD: { valueFrom }, A: "1" }, requests: { runs: 2 } });
     await client.deployFunction(name, { from, limits: { disk: "1Gi" } });
     expect(await client.callFunction(name)).toBe(13);
     expect((await templateOf(name)).resources).toEqual({ requests: { runs: 2 }, limits: { disk: "1Gi" } });
+    expect((await templateOf(name)).env).toEqual([
+      { name: "PASSWORD", valueFrom },
+      { name: "A", value: "1" },
+    ]);
 
     const warnings: string[] = [];
     const onWarning = (text: string) => warnings.push(text);

@@ -23,7 +23,7 @@ export interface FunctionCode extends ResourceOptions {
   readonly ref?: string | undefined;
   /** The name of a Secret with the credentials for a Git repository. */
   readonly gitSecret?: string | undefined;
-  /** Environment variables. Later deployments keep the variables that read a Secret or a ConfigMap. */
+  /** Environment variables. Later deployments keep them, unless `removeEnv` names them. */
   readonly env?: Readonly<Record<string, string>> | Variables | undefined;
   /** The names of variables that this deployment must not keep. */
   readonly removeEnv?: readonly string[] | undefined;

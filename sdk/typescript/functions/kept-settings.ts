@@ -14,21 +14,22 @@ const without = <T extends object>(fields: T | undefined, names: readonly string
   Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => !names.includes(name))) as Partial<T>;
 
 /**
- * Adds the variables that read a Secret or a ConfigMap, the requests, and the fields that have no option.
+ * Adds the variables, the requests, and the fields that have no option.
  *
  * @param removeEnv the names of the variables that must not be kept
  */
 export function withKeptSettings(spec: RunSpec, before: RunSpec | undefined, removeEnv: readonly string[]): RunSpec {
   if (before === undefined || spec.mode?.function === undefined) return spec;
 
-  const replaced = new Set([...removeEnv, ...(spec.env ?? []).map(({ name }) => name)]);
-  const references = (before.env ?? []).filter(({ name, valueFrom }) => valueFrom && !replaced.has(name));
+  // A variable keeps its position, because another order would create a revision.
+  const kept = (before.env ?? []).filter(({ name }) => !removeEnv.includes(name));
+  const env = [...new Map([...kept, ...(spec.env ?? [])].map((one) => [one.name, one])).values()];
   const requests = spec.resources?.requests ?? before.resources?.requests;
   return {
     ...without(before, [...replacedFields, ...runOnlyFields]),
     ...spec,
     mode: { function: { ...without(before.mode?.function, replacedFunctionFields), ...spec.mode.function } },
-    ...(references.length > 0 && { env: [...(spec.env ?? []), ...references] }),
+    ...(env.length > 0 && { env }),
     ...(requests && { resources: { ...spec.resources, requests } }),
   };
 }

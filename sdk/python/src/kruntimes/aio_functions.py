@@ -52,7 +52,7 @@ class AsyncFunctionMethods(AsyncFeature):
         are the same as for `submit_task`, and apply to each replica.
 
         The function keeps its number of replicas unless you set it, as in `scale_function`. It also keeps its `requests`, the
-        fields that have no argument, and the variables that read a Secret or a ConfigMap, unless `remove_env` names them.
+        fields that have no argument, and its variables, unless `remove_env` names them.
 
         Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout_seconds`. The previous
         revision then keeps serving.

@@ -21,12 +21,13 @@ def check_removed(remove_env: Sequence[str], env: Mapping[str, Any]) -> None:
 
 
 def with_kept_settings(spec: Mapping[str, Any], before: Mapping[str, Any], remove_env: Sequence[str]) -> dict[str, Any]:
-    """Adds the variables that read a Secret or a ConfigMap, the requests, and the fields that have no argument."""
+    """Adds the variables, the requests, and the fields that have no argument."""
     function = {**_without(before.get("mode", {}).get("function", {}), _REPLACED_IN_FUNCTION), **spec["mode"]["function"]}
     result = {**_without(before, (*_REPLACED, *_RUN_ONLY)), **spec, "mode": {"function": function}}
-    replaced = {*remove_env, *(one["name"] for one in spec.get("env", []))}
-    if references := [one for one in before.get("env", []) if "valueFrom" in one and one["name"] not in replaced]:
-        result["env"] = [*spec.get("env", []), *references]
+    # A variable keeps its position, because another order would create a revision.
+    kept = [one for one in before.get("env", []) if one["name"] not in remove_env]
+    if env := {one["name"]: one for one in [*kept, *spec.get("env", [])]}:
+        result["env"] = list(env.values())
     if requests := before.get("resources", {}).get("requests"):
         result["resources"] = {"requests": requests, **spec.get("resources", {})}
     return result
