@@ -60,8 +60,8 @@ class WhoAmI(BaseHTTPRequestHandler):
         for name, value in self.headers.items():
             if name.lower().startswith(("authorization", "impersonate-")):
                 seen.setdefault(name.lower(), []).append(value.encode("latin-1").decode(errors="replace"))
-        if certificate := self.connection.getpeercert():
-            seen["certificate"] = [certificate["subject"][0][0][1]]
+        if isinstance(self.connection, ssl.SSLSocket) and (certificate := self.connection.getpeercert()):
+            seen["certificate"] = [str(certificate["subject"][0][0][1])]
         message = json.dumps(seen)
         if "revoked" in message:
             self.reply(401, {"kind": "Status", "code": 401, "reason": "Unauthorized", "message": "Unauthorized"})

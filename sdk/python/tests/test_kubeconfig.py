@@ -139,6 +139,7 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
         values: dict[str, object] = {
             "api": stack.enter_context(listening(WhoAmI, folder / "api.crt")),
             "inner": stack.enter_context(listening(WhoAmI, folder / "inner.crt")),
+            "plain": stack.enter_context(listening(WhoAmI)),
             "proxy": stack.enter_context(listening(Proxy)),
             "tls_proxy": stack.enter_context(listening(Proxy, folder / "api.crt")),
             "config": folder / "config",
@@ -218,6 +219,19 @@ def test_every_client_connects_as_kubectl_does(client: Client, name: str, lab: L
     except KruntimesError as error:
         outcome = str(error)
     assert isinstance(outcome, str) if case.expected is None else outcome == [case.expected] * 2, outcome
+
+
+@pytest.mark.parametrize("connect_with", [sync_python, async_python, kubectl])
+def test_a_server_without_tls_gets_no_token(connect_with: Client, lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    env = lab.configure(Case({}, cluster={"server": "http://127.0.0.1:$plain"}))
+    for variable, value in env.items():
+        monkeypatch.setenv(variable, value)
+    assert connect_with(env) == [{}, {}]
+
+
+def test_a_gateway_without_tls_is_rejected() -> None:
+    with pytest.raises(KruntimesError, match="not an https URL"):
+        connect(gateway="http://127.0.0.1:1", token="t")
 
 
 @pytest.mark.parametrize(

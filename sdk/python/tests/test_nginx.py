@@ -11,10 +11,15 @@ from pathlib import Path
 import httpx
 import pytest
 
-from kruntimes import connect, connect_async
-from kruntimes.endpoints import find
+from kruntimes import AsyncCluster, Cluster
+from kruntimes.endpoints import Endpoints, Server, find
 
 NGINX = Path(__file__).parents[3] / "test/support/nginx.sh"
+
+
+def gateway_at(url: str, token: str) -> Endpoints:
+    """`connect` requires TLS, which this nginx does not have."""
+    return Endpoints(Server(url, False, lambda: {"authorization": f"Bearer {token}"}), None, "default")
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +45,7 @@ def url() -> Iterator[str]:
 
 
 def test_an_artifact_that_nginx_compresses_is_verified(url: str, token: str, tmp_path: Path) -> None:
-    with connect(gateway=url, token=token) as cluster:
+    with Cluster(gateway_at(url, token)) as cluster:
         task = cluster.run_task("bash", 'seq 1000 > "$KRUNTIME_ARTIFACTS_DIR/page.html"')
         cluster.download_task_artifact(task.name, "page.html", tmp_path / "page.html")
     assert (tmp_path / "page.html").read_text().split() == [str(n) for n in range(1, 1001)]
@@ -50,17 +55,17 @@ def test_an_artifact_that_nginx_compresses_is_verified(url: str, token: str, tmp
 
 def test_a_task_outlives_the_timeout_of_the_proxy(url: str, token: str) -> None:
     async def run_async() -> bool:
-        async with connect_async(gateway=f"{url}/impatient", token=token) as cluster:
+        async with AsyncCluster(gateway_at(f"{url}/impatient", token)) as cluster:
             return (await cluster.run_task("bash", "sleep 2")).succeeded
 
     assert asyncio.run(run_async())
-    with connect(gateway=f"{url}/impatient", token=token) as cluster:
+    with Cluster(gateway_at(f"{url}/impatient", token)) as cluster:
         assert cluster.run_task("bash", "sleep 2").succeeded
 
 
 def test_calls_streams_and_sessions(url: str, token: str) -> None:
-    with connect(gateway=url, token=token) as cluster:
+    with Cluster(gateway_at(url, token)) as cluster:
         assert cluster.call_function("greet", {"name": "Ada"}) == {"hello": "Ada"}
         assert list(cluster.stream_function("count", 2)) == [{"n": 0}, {"n": 1}]
-    with connect(gateway=f"{url}/documented", token=token) as cluster, cluster.open_session("bash") as session:
+    with Cluster(gateway_at(f"{url}/documented", token)) as cluster, cluster.open_session("bash") as session:
         assert session.exec("echo hello").stdout == "hello\n"

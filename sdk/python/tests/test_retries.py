@@ -13,7 +13,9 @@ from typing import Any
 
 import pytest
 
-from kruntimes import KruntimesError, StatusError, TransportError, connect, connect_async
+from kruntimes import AsyncCluster, Cluster, KruntimesError, StatusError, TransportError
+from kruntimes.retries import RETRY_TIMEOUT
+from kruntimes.servers import Endpoints, Server
 
 Response = tuple[int, dict[str, str], str]
 Client = Callable[..., Any]
@@ -24,14 +26,19 @@ FAILURES = [(429, {}, ""), (504, {}, "<html>"), HANG_UP, (200, {"content-length"
 DIGEST = f"sha256:{hashlib.sha256(b'whole').hexdigest()}"
 
 
-def call_sync(url: str, method: str, *args: object, **options: Any) -> Any:
-    with connect(gateway=url, token="t", **options) as cluster:
+def gateway_at(url: str) -> Endpoints:
+    """`connect` requires TLS."""
+    return Endpoints(Server(url, False, dict), None, "default")
+
+
+def call_sync(url: str, method: str, *args: object, retry_timeout_seconds: float = RETRY_TIMEOUT) -> Any:
+    with Cluster(gateway_at(url), retry_timeout_seconds) as cluster:
         return getattr(cluster, method)(*args)
 
 
-def call_async(url: str, method: str, *args: object, **options: Any) -> Any:
+def call_async(url: str, method: str, *args: object, retry_timeout_seconds: float = RETRY_TIMEOUT) -> Any:
     async def main() -> Any:
-        async with connect_async(gateway=url, token="t", **options) as cluster:
+        async with AsyncCluster(gateway_at(url), retry_timeout_seconds) as cluster:
             return await getattr(cluster, method)(*args)
 
     return asyncio.run(main())

@@ -74,7 +74,7 @@ def connect(
     `KUBECONFIG` or `~/.kube/config`, and in a Pod without a kubeconfig it uses the service account. `context` defaults to
     the current context, and `namespace` to the namespace of the context or the Pod.
 
-    To connect through the gateway instead, pass its URL in `gateway`, a bearer token in `token`, and optionally the path
+    To connect through the gateway instead, pass its https URL in `gateway`, a bearer token in `token`, and optionally the path
     of a CA certificate in `ca`. These default to `KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN` and `KRUNTIMES_CA`.
 
     Requests other than function calls are retried after a 429, a 5xx or a broken connection, for `retry_timeout_seconds`

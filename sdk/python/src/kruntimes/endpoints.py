@@ -43,6 +43,8 @@ def find(
 
 
 def _gateway_at(url: str, token: str | None, ca: str | None) -> Server:
+    if not _has_tls(url):
+        raise NoClusterError(f"the gateway {url} is not an https URL, so your token would not be encrypted; use https://")
     if not token:
         raise NoClusterError(
             "the gateway requires a token: pass token=, or set KRUNTIMES_TOKEN; "
@@ -68,8 +70,10 @@ def _service_account(env: Mapping[str, str]) -> Selection:
 
 
 def _api_server(selection: Selection, env: Mapping[str, str]) -> Server:
-    cluster, identity = selection.cluster, _identity(selection)
+    cluster = selection.cluster
     url = _checked_url(cluster.fields["server"], f"the server in the kubeconfig {cluster.file}")
+    # Like kubectl, send no credentials to a server without TLS, such as `kubectl proxy`.
+    identity = _identity(selection) if _has_tls(url) else Identity()
     tls = ClientTls(
         lambda: cluster.read("certificate-authority"),
         identity,
@@ -89,6 +93,10 @@ def _identity(selection: Selection) -> Identity:
     if user.get("exec", dict) is not None and found.authorization is None and found.certificate is None:
         return ExecPlugin(user.child("exec"), selection.cluster)
     return stored
+
+
+def _has_tls(url: str) -> bool:
+    return url.lower().startswith("https://")
 
 
 def _checked_url(url: str, subject: str) -> str:
@@ -119,6 +127,8 @@ def _advertised(target: Endpoints, selection: Selection, env: Mapping[str, str])
     if "url" not in data:
         return None
     url = _checked_url(data["url"], "the address that the cluster publishes for its gateway")
+    if not _has_tls(url):
+        return None
     ca = data["ca.crt"].encode() if data.get("ca.crt") else None
     tls = ClientTls(lambda: ca, api.identity, trust_system=data.get("trustSystemCAs") == "true")
     return Server(url, tls, api.headers, api.identity, proxy=proxy_for(url, selection.cluster.text("proxy-url"), env))
