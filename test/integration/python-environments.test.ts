@@ -206,14 +206,110 @@ test("a failed build is not blamed on the package index", async () => {
   expect(await run(files, ["true"], {}, 1)).toMatch(/Error: .*own packages.*a package failed to build/);
 }, 120_000);
 
-test("a local wheel counts by its content, and an unsupported Python version is named", async () => {
-  const pyproject = '[project]\nname = "app"\nversion = "1"\nrequires-python = ">=3.987"';
+test("a local wheel counts by its content", async () => {
   for (const label of ["old", "new"]) {
-    const files = { "pyproject.toml": pyproject, "requirements.txt": "./greeting-3-py3-none-any.whl" };
+    const files = {
+      "requirements.txt": "./greeting-3-py3-none-any.whl",
+      "greeting-3-py3-none-any.whl": wheel("3", label),
+    };
 
-    const log = await run({ ...files, "greeting-3-py3-none-any.whl": wheel("3", label) }, ["greet"]);
-
-    expect(log).toContain(`greeting ${label}3`);
-    expect(log).toMatch(/Warning: the project requires Python >=3.987 .*but it gets Python 3\.\d+/);
+    expect(await run(files, ["greet"])).toContain(`greeting ${label}3`);
   }
 }, 120_000);
+
+test.each([
+  [
+    "pyproject.toml",
+    '[project]\nname = "app"\nversion = "1"\nrequires-python = ">=3.987"',
+    ">=3.987 (requires-python)",
+  ],
+  [".python-version", "2.7", "2.7 (.python-version)"],
+  [".python-version", "graalpy3", "graalpy3 (.python-version)"],
+])(
+  "a job fails if the image lacks the Python that %s asks for (%#)",
+  async (file, text, request) => {
+    const log = await run({ "requirements.txt": "", [file]: text }, ["true"], {}, 1);
+
+    expect(log).toContain(`asks for Python ${request}`);
+    expect(log).toMatch(/its default is Python 3\.\d+/);
+  },
+  120_000,
+);
+
+/** Adds the output of a command of uv, which can use the test's index. */
+async function withOutput(files: Files, name: string, script: string): Promise<Files> {
+  const cwd = await folderOf(files);
+  const env = { PATH, HOME: cwd, UV_DEFAULT_INDEX: `${index.url}/simple` };
+  return { ...files, [name]: (await promisify(execFile)("sh", ["-ec", script], { cwd, env })).stdout };
+}
+
+test("uv runs a command on the Python that a step asks for, or fails", async () => {
+  // For uv, a copy of the interpreter is another Python, so the test needs no second version.
+  const prepare = `real=$(python -c 'import os, sys; print(os.path.realpath(sys.executable))')
+    mkdir -p ../other/bin; cp "$real" ../other/bin/python3; ln -s "\${real%/bin/*}/lib" ../other/lib
+    echo 'import os, sys; assert "/other/" in os.path.realpath(sys.executable)' > check.py`.replaceAll(
+    "../other",
+    "other",
+  );
+  const uv = `set -ex; other=$PWD/other/bin/python3; export UV_CACHE_DIR=$PWD/cache UV_DEFAULT_INDEX=${index.url}/simple`;
+  const fails = (command: string) => `if ${command}; then exit 1; fi`;
+  const scripts = [
+    prepare,
+    `${uv}
+    uv run --isolated --python "$other" sh -c 'greet && python check.py'
+    ${fails('uv run --isolated --no-dev -qp "$other" greet')}
+    ${fails('uv run --no-project --python="$other" greet')}
+    ${fails('UV_PYTHON="$other" uv run --no-sync greet')}
+    uv venv -p "$other"; uv run python check.py; rm -r .venv
+    uv venv -p "$other" mine; (. mine/bin/activate; uv run --active python check.py)
+    ${fails("uv run python check.py")}
+    UV_PYTHON="$other" uv run sh -c 'greet && python check.py'`,
+    `${uv}; python check.py; uv run python check.py; greet`,
+  ];
+
+  await run(withDevGroup("", '"greeting==1.0.0"'), scripts);
+}, 120_000);
+
+test.each([
+  ["uv.lock", "uv lock -q; cat uv.lock"],
+  ["pylock.toml", "uv export -q --format pylock.toml"],
+])(
+  "with a mirror, the hashes in %s are checked",
+  async (name, script) => {
+    const files = await withOutput(withDevGroup('"greeting==1.0.0"', ""), name, script);
+    const ofPyPI = String(files[name]).replaceAll(index.url, "https://pypi.org");
+    const changed = ofPyPI.replaceAll(/[\da-f]{64}/g, "0".repeat(64));
+
+    expect(await run({ ...files, [name]: ofPyPI }, ["greet"])).toContain("greeting 1.0.0");
+    expect(await run({ ...files, [name]: changed }, ["greet"], {}, 1)).toContain("does not have the recorded hash");
+  },
+  120_000,
+);
+
+test.each([
+  [true, "1", "2"],
+  [false, "3", "4"],
+])(
+  "a new version number downloads nothing (lock file: %s)",
+  async (isLocked, old, next) => {
+    async function release(version: string): Promise<Files> {
+      const pyproject = `${buildSystem}[project]\nname = "own"\nversion = "${version}"\n[dependency-groups]\ndev = ["greeting==1.0.0"]`;
+      const files = {
+        "pyproject.toml": pyproject,
+        "backend.py": backend("own")
+          .replaceAll("own-1", `own-${version}`)
+          .replace('Version: 1\\n"', `Version: ${version}\\n"`),
+        "code/own.py": "",
+      };
+      return isLocked ? withOutput(files, "uv.lock", "uv lock -q; cat uv.lock") : files;
+    }
+
+    const [first, second] = [await release(old), await release(next)];
+    await run(first, ["greet"]);
+    index.requests.length = 0;
+
+    expect(await run(second, ["greet"])).toContain(`own==${next}`);
+    expect(index.requests).toEqual([]);
+  },
+  120_000,
+);

@@ -5,7 +5,6 @@
  * - `files/` is the installation, and the only path that a confined program can get access to.
  * - `origin` describes where the installation came from.
  * - `complete` is written last, and removed first.
- * - `shared` lists the files that programs use directly. If one of them changes, the entry counts as incomplete.
  * - `spares/NAME` are private copies that no program has changed, and that no job is using.
  * - `runs/UID` and `workspaces/NAME` are its users.
  */
@@ -17,7 +16,6 @@ import { tryOrUndefined } from "#util/fallback.ts";
 import { propertiesOf } from "#util/json.ts";
 import { Semaphore } from "#util/semaphore.ts";
 import { overBudget, type UnusedInstallation } from "./budget.ts";
-import { areIntact, encodeLinkedFiles, type InstalledFile } from "./linked-files.ts";
 
 export interface InstallationUser {
   readonly runUid: string;
@@ -55,7 +53,6 @@ interface CacheDeps {
 
 const maxEntries = 10_000;
 const maxOriginBytes = 1024;
-const maxSharedBytes = 1024 * 1024;
 /** Each use leaves a record, so the records of finished users are removed after this many uses. */
 const usesBetweenTrims = 100;
 const never = new AbortController().signal;
@@ -102,15 +99,6 @@ export class Installations {
     const { installedAt, entry } = propertiesOf(tryOrUndefined(() => JSON.parse(Buffer.from(bytes).toString())));
     if (typeof installedAt !== "number") return undefined;
     return { installedAt, entry: typeof entry === "string" ? entry : undefined };
-  }
-
-  /** Records the files that programs use directly. An existing record is kept, because it is older than any change. */
-  async setShared(key: string, shared: readonly InstalledFile[]): Promise<void> {
-    const { files } = this.#deps;
-    const record = `${this.#root}/${key}/shared`;
-    if (shared.length === 0 || (await files.stat(record)) !== undefined) return;
-
-    await files.writeFile(record, encodeLinkedFiles(shared));
   }
 
   /** Moves a directory to the spare copies of an installation, unless that installation has been removed. */
@@ -165,7 +153,7 @@ export class Installations {
 
       await hooks.prepare?.();
       await this.trim();
-      for (const name of ["complete", "shared", "spares"]) await files.remove(`${this.#root}/${key}/${name}`);
+      for (const name of ["complete", "spares"]) await files.remove(`${this.#root}/${key}/${name}`);
       for (const path of [directory, this.scratchOf(key)]) {
         await files.remove(path);
         await files.makeDirectory(path);
@@ -278,11 +266,7 @@ export class Installations {
 
   async #isComplete(key: string): Promise<boolean> {
     const { files } = this.#deps;
-    if ((await orDamaged(files.stat(`${this.#root}/${key}/complete`), undefined)) === undefined) return false;
-
-    const record = await orDamaged(files.readFile(`${this.#root}/${key}/shared`, maxSharedBytes), undefined);
-    const stat = (path: string) => orDamaged(files.stat(`${this.directoryOf(key)}/${path}`), undefined);
-    return record === undefined || areIntact(record, stat);
+    return (await orDamaged(files.stat(`${this.#root}/${key}/complete`), undefined)) !== undefined;
   }
 
   /** Returns the time of the last use, and whether the installation is held. Removes outdated records of users. */

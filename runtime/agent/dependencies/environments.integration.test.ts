@@ -29,8 +29,6 @@ async function newPod() {
   const install = () =>
     installations.installOnce("key", { install: () => files.writeFile(library, Buffer.from("1")) }, signal);
   await install();
-  const { sizeBytes = 0, mode = 0, modifiedAt = 0 } = (await files.stat(library)) ?? {};
-  await installations.setShared("key", [{ path: "large.so", sizeBytes, mode, modifiedAt }]);
 
   async function touch(): Promise<number> {
     await files.writeFile(`${root}/first/record`, new Uint8Array());
@@ -42,7 +40,6 @@ async function newPod() {
 
   return {
     root,
-    library,
     install,
     installations,
     step: (script: string) => execFileSync("sh", ["-c", script], { cwd: `${root}/first/python/site` }),
@@ -125,16 +122,5 @@ test("a spare environment counts toward the budget, and is removed before its in
   await installations.trim();
 
   expect(await take()).toBe(false);
-  expect(await install()).toBe(true);
-});
-
-test("after a write to a shared library, the next job installs again", async () => {
-  const { library, install, step } = await newPod();
-  step(`chmod +x ${library}`);
-  expect(await install()).toBe(true);
-
-  step(`echo 2 >> ${library}`);
-
-  expect(await install()).toBe(false);
   expect(await install()).toBe(true);
 });

@@ -20,7 +20,7 @@ export interface ProjectEntry {
 }
 
 const settingsFile =
-  /\.(toml|lock)$|(^|\/)(Pipfile|pip\.(conf|ini)|package\.json|pnpm-(workspace|lock)\.yaml|\.pnpmfile\.[cm]js|yarn\.lock|\.(npmrc|yarnrc|yarnrc\.yml|nvmrc|node-version|python-version))$/;
+  /\.(toml|lock)$|(^|\/)(Pipfile|setup\.(py|cfg)|pip\.(conf|ini)|package\.json|pnpm-(workspace|lock)\.yaml|\.pnpmfile\.[cm]js|yarn\.lock|\.(npmrc|yarnrc|yarnrc\.yml|nvmrc|node-version|python-version))$/;
 const maxSettingsBytes = 8 * 2 ** 20;
 /** A requirements file can have any name, and so can a large data file. */
 const possibleRequirements = /\.(txt|in|pip)$|(^|\/)(requirements|constraints)[^/]*(\/|$)/;

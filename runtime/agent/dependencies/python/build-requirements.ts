@@ -10,6 +10,7 @@ import { identityOf } from "./interpreter.ts";
 import { generatedFiles, type LocalProject } from "./plan-types.ts";
 import { type PythonContext, PythonInstaller, StepFailedError, type ToolCommand } from "./python-installer.ts";
 import { isRequirement } from "./requirements.ts";
+import { keyOfFiles } from "./visible-files.ts";
 
 export interface Build extends LocalProject, BuildSystem {}
 
@@ -35,7 +36,7 @@ export function obtainBuildRequirements(context: PythonContext, request: BuildRe
       identityOf(interpreter),
       request.builds,
       request.uv !== undefined,
-      indexFiles,
+      keyOfFiles(indexFiles),
       plan.pipOptions,
     ],
     async fill(installer) {

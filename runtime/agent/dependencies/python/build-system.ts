@@ -1,5 +1,6 @@
 /** Reads how a local project is built. This module is pure. */
 import { posix } from "node:path";
+import { sha256 } from "#util/hash.ts";
 import { at, listOf, stringsOf } from "../documents.ts";
 import type { Project } from "../project.ts";
 import { isDynamic, pyprojectIn } from "./pyproject.ts";
@@ -13,6 +14,12 @@ export interface BuildSystem {
   readonly settings: readonly (string | undefined)[];
 }
 
+/** A new version number changes no build requirement. */
+function hashWithoutVersion({ texts, hashes }: Project, path: string): string | undefined {
+  const text = texts.get(path);
+  return text === undefined ? hashes.get(path) : sha256(text.replace(/(?<![\w.-])version *= *["']?\d[\w.+!-]*/, ""));
+}
+
 /** The defaults are those of PEP 517 and pip. */
 export function buildSystemOf(project: Project, directory: string): BuildSystem {
   const table = at(pyprojectIn(project, directory), "build-system");
@@ -22,7 +29,7 @@ export function buildSystemOf(project: Project, directory: string): BuildSystem 
     requires: listOf(at(table, "requires") ?? ["setuptools>=40.8.0", "wheel"]).filter(isRequirement),
     backend: stringsOf([at(table, "build-backend")])[0] ?? "setuptools.build_meta:__legacy__",
     backendPath: stringsOf(at(table, "backend-path")),
-    settings: files.map((name) => project.hashes.get(posix.join(directory, name))),
+    settings: files.map((name) => hashWithoutVersion(project, posix.join(directory, name))),
   };
 }
 

@@ -1,10 +1,10 @@
 /** Seals and clones environments whose packages are written by hand. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { lstat, mkdir, readFile, realpath, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
+import { lstat, mkdir, mkdtemp, readFile, realpath, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { folderOf } from "#test/support/folders.ts";
 import { programs } from "./gen/programs.gen.ts";
 
@@ -40,7 +40,19 @@ async function installation(...packages: [name: string, version: string, more?: 
   return cwd;
 }
 
-function clone(environment: string, installations: string[], { limit = "unlimited", shared = [] as string[] } = {}) {
+interface CloneOptions {
+  readonly limit?: string;
+  readonly shared?: string[];
+  readonly earlierPaths?: string[];
+  readonly isSpare?: boolean;
+  readonly mayLink?: boolean;
+}
+
+function clone(
+  environment: string,
+  installations: string[],
+  { limit = "unlimited", shared = [], ...more }: CloneOptions = {},
+) {
   const request = JSON.stringify({
     environment,
     project: environment,
@@ -48,6 +60,10 @@ function clone(environment: string, installations: string[], { limit = "unlimite
     ids: installations,
     shared: installations.map((_, index) => (index === 0 ? shared : [])),
     generated: "keep",
+    earlierPaths: [],
+    isSpare: false,
+    mayLink: true,
+    ...more,
   });
   return run("sh", ["-c", `ulimit -f ${limit}; exec python3 -c "$0" "$1"`, programs["clone_environment.py"], request]);
 }
@@ -115,6 +131,45 @@ test("the environment of another job keeps the common packages, and loses every 
   await expect(python(`${second}/bin/python`, "import old")).rejects.toThrow("No module named");
   expect((await run("sh", ["-c", 'chmod +x "$0" && "$0"', `${second}/bin/prefix`])).stdout.trim()).toBe(second);
   expect(await realpath(`${second}/large.so`)).toBe(await realpath(`${common}/venv/large.so`));
+});
+
+test("on tmpfs, the next job does not get an edit that was made through a memory map", async () => {
+  const environment = await mkdtemp("/dev/shm/kruntimes-");
+  onTestFinished(() => rm(environment, { recursive: true }));
+  const packages = await installation(["a", "1", { "../../../data": "1", "../../../template": "1 @ENVIRONMENT@" }]);
+  await mkdir(`${packages}/bundled`);
+  await writeFile(`${packages}/bundled/data`, "1");
+  await clone(environment, [packages]);
+  const paths = ["data", "template", "kruntimes/0/bundled/data"].map((path) => `${environment}/${path}`);
+  const edit = `import mmap\nfor path in ${JSON.stringify(paths)}:\n  with open(path, "r+b") as file: mmap.mmap(file.fileno(), 0)[0] += 1`;
+  await python("python3", edit);
+
+  await clone(environment, [packages], { isSpare: true });
+
+  expect(await Promise.all(paths.map((path) => readFile(path, "utf8")))).toEqual(["1", `1 ${environment}`, "1"]);
+});
+
+test("without confinement, a large file is a copy, also after a move from a confined Pod", async () => {
+  const [fresh, moved] = [await folderOf({}), await folderOf({})];
+  const packages = await installation(["a", "1", { "../../../large.so": "1" }]);
+  await clone(moved, [packages], { shared: ["large.so"] });
+
+  for (const environment of [fresh, moved]) {
+    await clone(environment, [packages], { shared: ["large.so"], mayLink: false });
+    expect((await lstat(`${environment}/large.so`)).isFile()).toBe(true);
+  }
+});
+
+test("an environment that a step has created again gets no packages, and still moves", async () => {
+  const folder = await folderOf({});
+  const [first, second] = [`${folder}/first`, `${folder}/second`];
+  await run("python3", ["-m", "venv", "--without-pip", first]);
+  await rename(first, second);
+
+  await clone(second, [await installation(["a", "1"])], { earlierPaths: [first, first] });
+
+  await expect(python(`${second}/bin/python`, "import a")).rejects.toThrow("No module named");
+  expect(await readFile(`${second}/bin/activate`, "utf8")).toContain(second);
 });
 
 test("an environment of release 0.5.0 gets real files, and keeps what its job has changed", async () => {

@@ -11,6 +11,7 @@ import { installPackages } from "./packages.ts";
 import { firstLineOf, type PythonContext, PythonInstaller, StepFailedError } from "./python-installer.ts";
 import { packageName } from "./requirements.ts";
 import { readSealed, type Sealed } from "./summary.ts";
+import { keyOfFiles } from "./visible-files.ts";
 
 export interface GroupsContext extends Pick<OwnContext, "tool">, PythonContext {
   /** The project's own packages, if the default groups are selected. */
@@ -64,9 +65,10 @@ export async function obtainDefaultGroups(context: GroupsContext, base: Base): P
 
 async function obtainLayer(context: PythonContext, base: Base): Promise<Sealed> {
   const { deps, interpreter, plan } = context;
-  const { directory, files, steps, tool, fallback } = plan;
-  // The project's own packages get another ID with each edit of the source.
-  const existing = [base.packages.id, base.own?.versions];
+  const { directory, steps, tool, fallback } = plan;
+  const files = keyOfFiles(plan.files);
+  // The project's own packages get another ID with each edit of the source, and another version with each release.
+  const existing = [base.packages.id, base.own?.versions.map(packageName)];
 
   const installation = await obtain(context, {
     description: subject,

@@ -1,6 +1,9 @@
 /** The private virtual environment of a workspace or a Run. If a job changes it, it moves with the job's workspace. */
+import { tryOrUndefined } from "#util/fallback.ts";
+import { propertiesOf } from "#util/json.ts";
 import { readShared, replaceShared } from "../../sharing/shared-files.ts";
 import { InstallCommands } from "../commands.ts";
+import { stringsOf } from "../documents.ts";
 import { environmentIn, markerOf } from "../environments.ts";
 import { commandFailure } from "../installer.ts";
 import { diagnose } from "./failures.ts";
@@ -32,8 +35,9 @@ export async function ensureEnvironment(context: PythonContext, installations: r
     const footprint = await pools.packages.remember(`footprint ${directory} ${id}`, () =>
       readFootprint(deps.files, directory),
     );
-    layers.push({ ...installation, ...footprint });
-    await pools.installations.setShared(pools.installations.keyOf(directory), footprint.shared);
+    // Without confinement, a write through a link would reach other jobs.
+    const copiedBytes = context.interpreter.isConfined ? footprint.copiedBytes : footprint.totalBytes;
+    layers.push({ ...installation, ...footprint, copiedBytes });
   }
 
   const hasOtherPackages = await pools.environments.exclusively(environmentOf(context), signal, () =>
@@ -65,7 +69,9 @@ async function update(context: PythonContext, layers: readonly Layer[]): Promise
   const key = pools.installations.keyOf(target.installations[0] ?? "");
   const isMissing = (await deps.files.stat(environment)) === undefined;
   const isNew = isMissing && !(await pools.environments.take(key, environment));
-  await clone(context, layers, { ...target, generated });
+  const previous = propertiesOf(tryOrUndefined(() => JSON.parse(earlier ?? "")));
+  const earlierPaths = stringsOf([previous.environment, previous.project]);
+  await clone(context, layers, { ...target, generated, earlierPaths, isSpare: isMissing && !isNew });
   await replaceShared(deps.files, markerOf(environment), Buffer.from(wanted));
 
   async function writeRecord(): Promise<number> {
@@ -88,7 +94,7 @@ async function clone(context: PythonContext, layers: readonly Layer[], request: 
   const { deps, base, interpreter } = context;
   await deps.files.makeDirectory(environmentOf(context));
   const shared = layers.map((layer) => layer.shared.map(({ path }) => path.slice(environmentFolder.length)));
-  const argument = JSON.stringify({ ...request, shared });
+  const argument = JSON.stringify({ ...request, shared, mayLink: interpreter.isConfined });
   const result = await new InstallCommands(context, "clone").run({
     args: [interpreter.path, "-I", "-S", "-c", programs["clone_environment.py"], argument],
     workingDir: "/",

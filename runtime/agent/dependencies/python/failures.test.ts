@@ -35,6 +35,11 @@ test("an HTTP index that pip ignores is not reported as a missing package", () =
   expect(diagnose(output.join("\n")).explanation).toContain("PIP_TRUSTED_HOST");
 });
 
+test("releases that need another Python are named as a cause", () => {
+  const ignored = "ERROR: Ignored the following versions that require a different python version: 6.0";
+  expect(diagnose(`${ignored}\n(from versions: none)\n${notFound}`).explanation).toContain("need another Python");
+});
+
 test("a failure without a specific remedy quotes the installer", () => {
   expect(diagnose("ERROR: Invalid requirement: 'a b c'").explanation).toBe(`"ERROR: Invalid requirement: 'a b c'"`);
   expect(diagnose(`pg_config not found\n${inSubprocess}`).explanation).toMatch(/^"pg_config not found"; a package/);

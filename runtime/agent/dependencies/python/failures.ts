@@ -45,7 +45,7 @@ const causes = [
   [
     "python",
     /requires a different Python|incompatible with the project's Python requirement|Python version .* is not supported by the project|does not satisfy Python|None of the lock targets matches|not compatible with the locked Python/,
-    "the project does not support this version of Python; use a Runtime whose image has a matching version",
+    "the project or one of its packages does not support this version of Python",
   ],
   [
     "lock",
@@ -61,6 +61,11 @@ const causes = [
     "missing",
     /is not a trusted or secure host.*No matching distribution/s,
     "pip ignores an index that uses HTTP; use HTTPS, or set PIP_TRUSTED_HOST to the index's host in the installer's variables",
+  ],
+  [
+    "missing",
+    /require a different python version.*No matching distribution/s,
+    "the index has no such version for this Python, and some releases need another Python; check the version of both",
   ],
   // pip says the same if the index answers with an error.
   [

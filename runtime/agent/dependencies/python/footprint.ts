@@ -1,11 +1,18 @@
 /** Decides which files of an installation a job's environment copies. */
 import type { Files } from "#files/port.ts";
 import { allocatedBytes } from "#files/space.ts";
-import type { InstalledFile } from "../linked-files.ts";
+
+export interface InstalledFile {
+  /** Relative to the installation. */
+  readonly path: string;
+  readonly sizeBytes: number;
+}
 
 export interface Footprint {
   /** About how much disk space a copy takes. */
   readonly copiedBytes: number;
+  /** The same without links. */
+  readonly totalBytes: number;
   /** The files that the environment links to instead. */
   readonly shared: readonly InstalledFile[];
 }
@@ -32,7 +39,8 @@ export function footprintOf(files: readonly InstalledFile[]): Footprint {
   const shared = candidates.sort((a, b) => b.sizeBytes - a.sizeBytes).slice(0, maxShared);
 
   const hasBundled = files.some(({ path }) => path === "bundled");
-  return { copiedBytes: sizeOf(files) - sizeOf(shared) + (hasBundled ? bundledBytes : 0), shared };
+  const totalBytes = sizeOf(files) + (hasBundled ? bundledBytes : 0);
+  return { copiedBytes: totalBytes - sizeOf(shared), totalBytes, shared };
 }
 
 export async function readFootprint(files: Files, installation: string): Promise<Footprint> {
@@ -40,11 +48,11 @@ export async function readFootprint(files: Files, installation: string): Promise
 
   const folders = [installation];
   for (const folder of folders) {
-    for (const { name, validName, kind, sizeBytes, mode, modifiedAt } of await files.list(folder, maxEntries)) {
+    for (const { name, validName, kind, sizeBytes } of await files.list(folder, maxEntries)) {
       const path = `${folder}/${name}`;
       if (kind === "Directory" && validName) folders.push(path);
 
-      found.push({ path: path.slice(installation.length + 1), sizeBytes, mode, modifiedAt });
+      found.push({ path: path.slice(installation.length + 1), sizeBytes });
     }
   }
 

@@ -1,5 +1,6 @@
 /** Chooses the Python interpreter. Only a program in the executor's container can see which ones exist. */
 import { type Static, Type } from "@sinclair/typebox";
+import { landlockAbis } from "#api/runtimes/confinement.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { sha256 } from "#util/hash.ts";
@@ -23,6 +24,8 @@ const InterpreterSchema = Type.Object({
   pip: Type.Optional(Type.String()),
   /** Whether it satisfies `requires-python`. */
   satisfies: Type.Boolean(),
+  /** Whether it has the version in `.python-version`. */
+  isPinned: Type.Boolean(),
   /** The version of a better match, which would not have the image's packages. */
   passedOver: Type.Optional(Type.String()),
   /** Whether the image is the machine of a local cluster. */
@@ -35,7 +38,10 @@ const InterpreterSchema = Type.Object({
   /** The paths of the image's tools, by their names. */
   tools: Settings,
 });
-export type Interpreter = Static<typeof InterpreterSchema>;
+export type Interpreter = Static<typeof InterpreterSchema> & {
+  /** Whether the kernel keeps programs from changing the files of an installation. */
+  readonly isConfined: boolean;
+};
 
 /** Increase it when the content of an installation changes, because stores keep installations between releases. */
 const format = 1;
@@ -48,10 +54,13 @@ export const identityOf = ({ path, build, pip, imagePackages, imageScripts, tool
   tools,
 ];
 
-export function chooseInterpreter(context: InstallContext, wanted: WantedPython): Promise<Interpreter> {
+/** @throws InstallFailedError if the image does not have the Python that the project asks for */
+export async function chooseInterpreter(context: InstallContext, wanted: WantedPython): Promise<Interpreter> {
   // A restarted container can have a newer image.
   const key = sha256(stableJson([context.base.bootId, wanted, context.variables.env]));
-  return context.pools.packages.remember(`python interpreter ${key}`, () => identify(context, wanted));
+  const found = await context.pools.packages.remember(`python interpreter ${key}`, () => identify(context, wanted));
+  checkInterpreter(found, wanted);
+  return found;
 }
 
 async function identify(context: InstallContext, wanted: WantedPython): Promise<Interpreter> {
@@ -69,24 +78,28 @@ async function identify(context: InstallContext, wanted: WantedPython): Promise<
     captures: true,
   });
   const lastLine = stdout.trimEnd().split("\n").at(-1) ?? "";
-  const interpreter: Interpreter = tryOrUndefined(() => JSON.parse(lastLine, (_, value) => value ?? undefined));
-  if (isSuccess && checkSchema(InterpreterSchema, interpreter) === undefined) return interpreter;
+  const interpreter: Static<typeof InterpreterSchema> = tryOrUndefined(() =>
+    JSON.parse(lastLine, (_, value) => value ?? undefined),
+  );
+  if (isSuccess && checkSchema(InterpreterSchema, interpreter) === undefined)
+    return { ...interpreter, isConfined: (health.confinement?.abi ?? 0) >= landlockAbis.truncation };
 
   const advice = "use an image that has Python 3.8 or later, or set `source: files` on a job that needs no packages";
   throw failed(`python3 failed with ${how}; ${advice}`);
 }
 
-/** Returns what to tell the user if the interpreter is not the one that the project asks for. */
-export function mismatchOf({ version, satisfies, passedOver }: Interpreter, wanted: WantedPython): string | undefined {
-  const pinnedMinor = wanted.pinned.split(".").slice(0, 2).join(".");
-  const hasPinned = wanted.pinned === "" || version.startsWith(`${pinnedMinor}.`);
-  if (satisfies && hasPinned) return undefined;
+/** @throws InstallFailedError if the interpreter is not the one that the project asks for */
+function checkInterpreter({ path, version, satisfies, isPinned, passedOver }: Interpreter, wanted: WantedPython): void {
+  if (satisfies && isPinned) return;
 
-  const request = satisfies
-    ? `.python-version asks for Python ${wanted.pinned}`
-    : `the project requires Python ${wanted.specifiers.join(" or ")} (${wanted.field})`;
-  const reason = passedOver
-    ? `The image also has Python ${passedOver}, but its packages are installed only for ${version}`
-    : "Use a Runtime whose image has a matching version";
-  return `${request}, but it gets Python ${version}. ${reason}.`;
+  const { specifiers, field, pinned, pinnedBy } = wanted;
+  const requests = [
+    ...(pinned === "" ? [] : [`Python ${pinned} (${pinnedBy})`]),
+    ...(specifiers.length === 0 ? [] : [`Python ${specifiers.join(" or ")} (${field})`]),
+  ];
+  const problem = passedOver
+    ? `the image's packages are installed only for Python ${version} (${path}), and not for its Python ${passedOver}`
+    : `the Runtime's image has no match, and its default is Python ${version} (${path})`;
+  const advice = `use a Runtime whose image has a matching python3, or change ${isPinned ? field : pinnedBy}`;
+  throw new InstallFailedError(`the project asks for ${requests.join(" and ")}, but ${problem}; ${advice}`);
 }

@@ -55,6 +55,17 @@ export function localEntries({ project, directory }: Target, { lock = "uv.lock",
   });
 }
 
+/** Returns the hashes in a pylock.toml by the name of the package, in the syntax of pip's `--hash`. */
+export function lockedHashes({ entries }: Manager): Record<string, string[]> {
+  const hashesOf = (entry: unknown) =>
+    [...listOf(at(entry, "wheels")), at(entry, "sdist"), at(entry, "archive")].flatMap((file) =>
+      ["sha256", "sha384", "sha512"].flatMap((name) =>
+        stringsOf([at(file, "hashes", name)]).map((hex) => `${name}:${hex}`),
+      ),
+    );
+  return Object.fromEntries([...Map.groupBy(entries, nameOf)].map(([name, all]) => [name, all.flatMap(hashesOf)]));
+}
+
 /** Converts a lock file to constraints, which make pip choose the locked version of each package that it installs. */
 export function lockedVersions({ lock, entries }: Manager): string[] {
   return entries.flatMap((entry) => {

@@ -10,15 +10,17 @@ import { firstLineOf, type PythonContext, PythonInstaller, StepFailedError } fro
 import { packageName } from "./requirements.ts";
 import { type LocalPackage, readSealed, type Sealed } from "./summary.ts";
 import { obtainTool } from "./tool.ts";
+import { keyOfFiles } from "./visible-files.ts";
 
 /** @param locals the project's own packages, if pip must find out what they require */
 export async function obtainPackages(context: PythonContext, locals: readonly LocalPackage[]): Promise<Sealed> {
   const { deps, interpreter, plan } = context;
-  const { directory, files, steps, tool, fallback, expected } = plan;
+  const { directory, steps, tool, fallback, expected } = plan;
+  const recipe = { directory, files: keyOfFiles(plan.files), steps, tool, fallback, expected };
 
   const installation = await obtain(context, {
     description: `the dependencies in ${plan.from}`,
-    inputs: ["python packages", identityOf(interpreter), { directory, files, steps, tool, fallback, expected }, locals],
+    inputs: ["python packages", identityOf(interpreter), recipe, locals.map(({ version: _, ...local }) => local)],
     fill: (installer) => fill(context, new PythonInstaller(context, installer), locals),
   });
   return readSealed(deps.files, installation);

@@ -7,11 +7,11 @@ import { InstallFailedError } from "../errors.ts";
 import type { InstallerFiles } from "../source.ts";
 import { buildSystemOf } from "./build-system.ts";
 import { hasMirror, isRelative, pipUsesOnly } from "./indexes.ts";
-import { type LocalEntry, localEntries, nameOf } from "./lock.ts";
+import { type LocalEntry, localEntries, lockedHashes, nameOf } from "./lock.ts";
 import type { Manager } from "./managers.ts";
 import { checkToolKnowsIndexes, readPipConfig } from "./pip-config.ts";
 import { indexFiles } from "./plan-pip.ts";
-import type { LocalProject, OwnPackages, PythonPlan, Target } from "./plan-types.ts";
+import { generatedFiles, type LocalProject, type OwnPackages, type PythonPlan, type Target } from "./plan-types.ts";
 import { installerSettings, isDynamic, isInstallable, readToml } from "./pyproject.ts";
 import { insideSource, packageName } from "./requirements.ts";
 import { exportSteps, installStep, mirrorSteps, poetryGroups, uvSync } from "./tool-commands.ts";
@@ -54,7 +54,12 @@ export function planWithTool(target: Target, manager: Manager, member?: string):
   if (exported === undefined || indexes.length > 0) checkToolKnowsIndexes(config, manager);
 
   const mirrored = hasMirror(container) ? mirrorSteps(manager, selection) : [];
-  const written = { ...(!isWhole && settingsOf(target)), ...lockWithout(target, manager, omitted) };
+  const hashes = exported !== undefined && lock === "pylock.toml" ? lockedHashes(manager) : undefined;
+  const written = {
+    ...(!isWhole && settingsOf(target)),
+    ...lockWithout(target, manager, omitted),
+    ...(hashes && { [posix.join(directory, generatedFiles.hashes)]: JSON.stringify(hashes) }),
+  };
   const isEmpty = name === "poetry" && poetryGroups(target).length === 0;
   const needsPlugin = exported !== undefined && name === "poetry";
   const requirements = [...manager.requirements, ...(needsPlugin ? ["poetry-plugin-export"] : [])];

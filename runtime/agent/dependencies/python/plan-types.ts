@@ -36,7 +36,16 @@ export interface Step {
   readonly tool: ToolName | "pip";
   readonly args: readonly string[];
   /** Writes the matches of a Python regular expression in the output to a file. */
-  readonly output?: { readonly pattern: string; readonly file: string };
+  readonly output?: {
+    readonly pattern: string;
+    readonly file: string;
+    /** The file that gets the requirements without hashes instead. */
+    readonly unhashed?: string;
+    /** A JSON file with the hashes to add, by the name of the package. */
+    readonly hashes?: string;
+  };
+  /** The step is skipped if this file is empty. */
+  readonly input?: string;
   /** Whether the next step does the work if this step fails. */
   readonly isOptional?: boolean;
 }
@@ -116,6 +125,8 @@ export interface RunnerPlan {
 /** The agent writes these files to the directory of the plan. */
 export const generatedFiles = {
   requirements: ".kruntimes-requirements.txt",
+  unhashed: ".kruntimes-unhashed.txt",
+  hashes: ".kruntimes-hashes.json",
   constraints: ".kruntimes-constraints.txt",
   options: ".kruntimes-options.txt",
 } as const;

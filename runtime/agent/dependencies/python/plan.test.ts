@@ -38,11 +38,11 @@ test.each<[string, Tree]>([
 });
 
 test.each<[string, Tree]>([
-  ["uv export, pip install", { "uv.lock": publicLock }],
-  ["uv export, pip install", { "uv.lock": privateLock }],
+  ["uv export, pip install, pip install", { "uv.lock": publicLock }],
+  ["uv export, pip install, pip install", { "uv.lock": privateLock }],
   ["uv sync", { "uv.lock": privateLock.replace("packages.", "other.") }],
   ["uv export, pip install, uv sync", { "uv.lock": `${publicLock}\n${privateLock.replace("packages.", "other.")}` }],
-  ["poetry export, pip install", { "poetry.lock": locked }],
+  ["poetry export, pip install, pip install", { "poetry.lock": locked }],
   ["pip install", { "uv.toml": `index-url = "${url}"` }],
 ])("with a mirror, %s installs %j", (commands, files) => {
   expect(commandsOf(files, mirror)).toBe(commands);
@@ -303,6 +303,10 @@ test.each([
   ["# a comment\r\n3.12\r\n", "3.12"],
   ["cpython@3.11.4", "3.11.4"],
   ["my-environment", ""],
+  ["2.7.18", "2.7.18"],
+  ["pypy3.10-7.3.12", "pypy3.10"],
+  ["3.13+freethreaded", "3.13t"],
+  ["/usr/bin/python3.12", "3.12"],
 ])(".python-version with %j asks for %j", (text, pinned) => {
   expect(wantedPython(projectOf({ ".python-version": text }), "api").pinned).toBe(pinned);
 });

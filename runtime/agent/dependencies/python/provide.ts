@@ -8,7 +8,7 @@ import type { Project } from "../project.ts";
 import { scmVariable } from "./build-system.ts";
 import { type Layers, obtainDefaultGroups } from "./default-groups.ts";
 import { ensureEnvironment, environmentOf } from "./environment.ts";
-import { chooseInterpreter, mismatchOf } from "./interpreter.ts";
+import { chooseInterpreter } from "./interpreter.ts";
 import { managerOf } from "./managers.ts";
 import { optionally } from "./optional.ts";
 import { obtainOwnPackages } from "./own-packages.ts";
@@ -22,7 +22,7 @@ import { readLocalPackages, type Sealed } from "./summary.ts";
 import { adviceOnFile, type Location, locate } from "./target.ts";
 import { obtainTool, obtainUvWrapper } from "./tool.ts";
 
-interface Prepared extends Pick<PythonContext, "interpreter" | "plan" | "mismatch"> {
+interface Prepared extends Pick<PythonContext, "interpreter" | "plan"> {
   readonly details: OwnDetails;
   readonly groupDetails: OwnDetails | undefined;
 }
@@ -61,7 +61,7 @@ export async function providePython(request: InstallContext): Promise<Provided |
 }
 
 async function prepare(context: InstallContext): Promise<Prepared | undefined> {
-  const { source, install, isFunction } = context;
+  const { source, install, isFunction, variables } = context;
   const project = await source.read();
   const location = locate(project, install);
   if (location === undefined && isFunction) return undefined;
@@ -70,7 +70,12 @@ async function prepare(context: InstallContext): Promise<Prepared | undefined> {
     throw new InstallFailedError(`${problem}; ${adviceOnFile(project)}`);
   }
 
-  const wanted = wantedPython(project, location?.directory ?? ".", usesPipenv(project, location));
+  const wanted = wantedPython(
+    project,
+    location?.directory ?? ".",
+    usesPipenv(project, location),
+    variables.env.UV_PYTHON,
+  );
   const interpreter = await chooseInterpreter(context, wanted);
   const request = { project, install, isFunction, container: interpreter };
   const plan = location === undefined ? planEmpty(request) : planPython(request, location);
@@ -79,7 +84,6 @@ async function prepare(context: InstallContext): Promise<Prepared | undefined> {
   return {
     interpreter,
     plan,
-    mismatch: mismatchOf(interpreter, wanted),
     details: ownDetails(project, plan.directory, plan.own),
     groupDetails: withGroups && ownDetails(project, withGroups.directory, withGroups.own),
   };
@@ -124,7 +128,7 @@ async function obtainCommands(context: PythonContext, installer: ToolCommand | u
 }
 
 async function describe(
-  { note, plan, interpreter, mismatch }: PythonContext,
+  { note, plan, interpreter }: PythonContext,
   installations: readonly Sealed[],
   furtherNotes: readonly string[],
 ): Promise<void> {
@@ -133,12 +137,7 @@ async function describe(
   );
   await note(`Python packages: ${versions.join(", ") || "none"} (Python ${interpreter.version})`);
 
-  const warnings = [
-    ...(mismatch ? [`Warning: ${mismatch}`] : []),
-    ...plan.notes,
-    ...installations.flatMap(({ notes }) => notes),
-    ...furtherNotes,
-  ];
+  const warnings = [...plan.notes, ...installations.flatMap(({ notes }) => notes), ...furtherNotes];
   for (const warning of new Set(warnings)) await note(warning);
 }
 

@@ -141,8 +141,10 @@ export interface WantedPython {
   readonly specifiers: readonly string[];
   /** The setting that has the specifiers, for messages. */
   readonly field: string;
-  /** The version in .python-version, or an empty string. */
+  /** One version, such as `3.12`, `3.13t` or `pypy3.10`, or an empty string. */
   readonly pinned: string;
+  /** The setting that has that version, for messages. */
+  readonly pinnedBy: string;
   /** The versions of uv that the project accepts, or an empty string. */
   readonly uv: string;
 }
@@ -153,21 +155,33 @@ function pipfileSpecifier(project: Project, directory: string): string | undefin
   return version?.replace(/^\d+(\.\d+){0,2}$/, "==$&.*");
 }
 
-/** @param usesPipenv whether Pipenv installs the project */
-export function wantedPython(project: Project, directory: string, usesPipenv = false): WantedPython {
+/** Reads the first version in the syntax of pyenv or uv. The name of a virtual environment is not a version. */
+function pinnedIn(text = ""): string {
+  const pattern =
+    /^[ \t]*(?:\/\S*\/)?(?:(?:c?python|(pypy|graalpy))[-@]?)?([23](?:\.\d{1,3}){0,2})(?![\d.])(t\b|\+freethreaded)?/m;
+  const [, implementation = "", version = "", isFreeThreaded] = pattern.exec(text) ?? [];
+  return implementation + version + (isFreeThreaded ? "t" : "");
+}
+
+/**
+ * @param usesPipenv whether Pipenv installs the project
+ * @param variable the installer's UV_PYTHON
+ */
+export function wantedPython(project: Project, directory: string, usesPipenv = false, variable?: string): WantedPython {
   const pyproject = pyprojectIn(project, directory);
   const pipfile = usesPipenv ? pipfileSpecifier(project, directory) : undefined;
   const [standard] = stringsOf([pipfile, at(pyproject, "project", "requires-python")]);
   const [poetry] = pipfile ? [] : stringsOf([at(pyproject, "tool", "poetry", "dependencies", "python")]);
   const specifiers = poetry?.split(/\|+/).map(fromPoetrySyntax) ?? (standard ? [standard] : []);
 
-  const text = project.texts.get(posix.join(directory, ".python-version")) ?? project.texts.get(".python-version");
-  const pinned = /^[ \t]*(?:c?python[-@]?)?(3(?:\.\d{1,3}){0,2})(?![\d.])/m.exec(text ?? "")?.[1] ?? "";
+  const [text] = stringsOf(ancestorsOf(directory).map((one) => project.texts.get(posix.join(one, ".python-version"))));
+  const ofVariable = pinnedIn(variable);
 
   return {
     specifiers: specifiers.slice(0, 10).map((one) => one.slice(0, 200)),
     field: pipfile ? "Pipfile" : "requires-python",
-    pinned,
+    pinned: ofVariable || pinnedIn(text),
+    pinnedBy: ofVariable ? "UV_PYTHON" : ".python-version",
     uv: requiredUv(project, directory) ?? "",
   };
 }

@@ -15,8 +15,6 @@ import type { Summary } from "./summary.ts";
 export interface PythonContext extends InstallContext {
   readonly interpreter: Interpreter;
   readonly plan: Planned;
-  /** Set if the interpreter is not the one that the project asks for. */
-  readonly mismatch: string | undefined;
 }
 
 /** A tool of the image, or a tool that has its own installation. */
@@ -60,6 +58,9 @@ const installerVariables = {
   PIPENV_VERBOSITY: "-1",
 };
 
+/** Not every tool reports that the version of Python is the cause. */
+const mayDependOnPython: readonly Cause[] = ["python", "missing", "conflict", "build", "unknown"];
+
 /** The bytecode is written at the end, for every tool. */
 export const pipInstallOptions: readonly string[] = ["--no-compile", "--no-warn-script-location"];
 
@@ -83,9 +84,9 @@ export class PythonInstaller {
   }
 
   /** @throws StepFailedError */
-  async step({ tool, args, output }: Step, options: StepOptions): Promise<void> {
+  async step({ tool, args, output, input }: Step, options: StepOptions): Promise<void> {
     const isInstall = tool === "pip" && args[0] === "install";
-    const command = { tool: tool === "pip" ? null : [options.tool?.path ?? tool], output: output ?? null };
+    const command = { tool: tool === "pip" ? null : [options.tool?.path ?? tool], output: output ?? null, input };
     await this.#inEnvironment(tool, { ...command, args: [...args, ...(isInstall ? pipInstallOptions : [])] }, options);
   }
 
@@ -130,10 +131,11 @@ export class PythonInstaller {
     if (result.isSuccess) return result;
 
     const { cause, explanation } = diagnose(result.output);
-    const { mismatch, interpreter } = this.#context;
-    // Not every tool reports that the version of Python is the cause.
-    const isAboutPython = cause === "python" || (cause === "unknown" && !interpreter.satisfies);
-    const detail = isAboutPython ? (mismatch ?? explanation) : explanation;
+    const { version, path } = this.#context.interpreter;
+    const advice = "To choose another, put its version in .python-version, and use a Runtime whose image has it";
+    const detail = mayDependOnPython.includes(cause)
+      ? `${explanation}. The installer used Python ${version} (${path}). ${advice}`
+      : explanation;
     throw new StepFailedError(
       cause,
       commandFailure(subject, `${name} failed with ${result.how}: ${detail}`, result).message,

@@ -85,12 +85,12 @@ export function installStep({ name, lock }: Manager, selection: Selection, omitt
   }
 }
 
-/** A requirement with a version or a remote URL, or a local archive. */
-const exportedLine = String.raw`^(?:[\w.-]+(?:\[.*?\])?(?:==| @ (?!file:)).*|(?:\.|[\w.-]+ @ file:)\S+\.(?:whl|zip|gz)\b.*)$`;
+/** A requirement with a version or a remote URL, or a local archive, with its hashes. */
+const exportedLine = String.raw`^(?:[\w.-]+(?:\[.*?\])?(?:==| @ (?!file:)).*|(?:\.|[\w.-]+ @ file:)\S+\.(?:whl|zip|gz)\b.*)(?:\n +--hash=.*)*`;
 
 /**
  * A lock file has the URLs of PyPI, which bypass a mirror. The tool therefore only lists the packages, and pip
- * downloads them. Returns undefined for a tool that can use the mirror itself.
+ * downloads them and checks their hashes. Returns undefined for a tool that can use the mirror itself.
  */
 export function exportSteps(
   manager: Manager,
@@ -99,8 +99,13 @@ export function exportSteps(
   pipOptions: readonly string[],
 ): Step[] | undefined {
   const file = generatedFiles.requirements;
-  const install = pipInstall([...pipOptions, "--no-deps", "-r", file]);
-  const output = { file, pattern: exportedLine };
+  const { unhashed } = generatedFiles;
+  // One hash makes pip require hashes for the whole file, but a Git repository has none.
+  const installs = [file, unhashed].map((input) => ({
+    ...pipInstall([...pipOptions, "--no-deps", "-r", input]),
+    input,
+  }));
+  const output = { file, unhashed, pattern: exportedLine };
 
   switch (manager.lock) {
     case "uv.lock": {
@@ -108,15 +113,16 @@ export function exportSteps(
         "--no-emit-package",
         omitted.map((local) => local.name),
       );
-      return [{ tool: "uv", args: ["export", ...uvSelection(selection), "--no-hashes", ...names], output }, install];
+      return [{ tool: "uv", args: ["export", ...uvSelection(selection), ...names], output }, ...installs];
     }
     case "poetry.lock": {
-      const args = ["export", ...poetrySelection(selection, "export"), "--without-hashes", "--without-urls"];
-      return [{ tool: "poetry", args, output }, install];
+      const args = ["export", ...poetrySelection(selection, "export"), "--without-urls"];
+      return [{ tool: "poetry", args, output }, ...installs];
     }
     case "pylock.toml": {
       const args = [...uvPipInstall(selection, manager.lock).args, "--dry-run"];
-      return [{ tool: "uv", args, output: { file, pattern: String.raw`^ \+ (\S+(?: @ \S+)?)` } }, install];
+      const pattern = String.raw`^ \+ (\S+(?: @ \S+)?)`;
+      return [{ tool: "uv", args, output: { ...output, pattern, hashes: generatedFiles.hashes } }, ...installs];
     }
     default:
       return undefined;

@@ -124,7 +124,7 @@ class Tree:
 
 def environment_tree(index: int, listing: dict[str, Any]) -> Tree:
     tree = Tree(f"{REQUEST['installations'][index]}/venv", listing)
-    for path in tree.kinds.keys() & REQUEST["shared"][index]:
+    for path in tree.kinds.keys() & (REQUEST["shared"][index] if REQUEST["mayLink"] else []):
         tree.kinds[path] = "symlinks"
         tree.targets[path] = f"{tree.top}/{path}"
 
@@ -183,15 +183,19 @@ def is_linked(path: str) -> bool:
     return os.path.islink(path) and os.readlink(path).lstrip("./").startswith("kruntimes/")
 
 
+def replace_with_copy(origin: str, path: str) -> None:
+    remove("kruntimes/copy")
+    copy_file(origin, "kruntimes/copy")
+    os.rename("kruntimes/copy", path)
+
+
 def copy_linked_files() -> None:
     """Deletes the links to folders of bytecode, which Python writes again."""
     for path in filter(is_linked, all_paths()):
         _, index, target = os.readlink(path).lstrip("./").split("/", 2)
         origin = f"{REQUEST['installations'][int(index)]}/{target}"
         if os.path.isfile(origin):
-            remove("kruntimes/copy")
-            copy_file(origin, "kruntimes/copy")
-            os.rename("kruntimes/copy", path)
+            replace_with_copy(origin, path)
         else:
             os.unlink(path)
 
@@ -221,11 +225,16 @@ def migrate(state: dict[str, Any]) -> None:
 
 
 def relink_shared_files() -> None:
-    """An installation has another path on each Pod."""
+    """An installation has another path on each Pod, and not every Pod can protect it from writes."""
     for directory, paths in zip(REQUEST["installations"], REQUEST["shared"]):
         for path in paths:
             target = f"{directory}/venv/{path}"
-            if os.path.islink(path) and os.readlink(path) != target and os.readlink(path).endswith(f"/venv/{path}"):
+            if not os.path.islink(path) or not os.readlink(path).endswith(f"/venv/{path}"):
+                continue
+
+            if not REQUEST["mayLink"]:
+                replace_with_copy(target, path)
+            elif os.readlink(path) != target:
                 os.unlink(path)
                 os.symlink(target, path)
 
@@ -261,13 +270,53 @@ def remove_paths(paths: list[str]) -> None:
             shutil.rmtree(path)
 
 
-def clone(state: dict[str, Any]) -> None:
+def hides_edits() -> bool:
+    """The agent finds edits by their time, but a write through a memory map has no time on tmpfs, for example."""
+    import mmap
+
+    probe = os.open("kruntimes/probe", os.O_RDWR | os.O_CREAT)
+    os.unlink("kruntimes/probe")
+    os.ftruncate(probe, 1)
+    with mmap.mmap(probe, 1) as content:
+        os.utime(probe, (0, 0))
+        content[0] += 1
+    return os.fstat(probe).st_mtime == 0
+
+
+def has_same_content(origin: str, copy: str) -> bool:
+    try:
+        with open(origin, "rb", buffering=0) as first, open(copy, "rb", buffering=0) as second:
+            while (block := first.read(2**16)) == second.read(2**16):
+                if not block:
+                    return True
+    except FileNotFoundError:
+        pass
+    return False
+
+
+def restore_bundled_packages() -> None:
+    top = REQUEST["installations"][0]
+    for folder, _, names in os.walk("kruntimes/image"):
+        for path in (f"{folder}/{name}" for name in names):
+            origin = top + path[len("kruntimes/image") :]
+            if not has_same_content(origin, path):
+                copy_bundled_packages()
+                return
+
+
+def may_be_edited(tree: Tree, path: str) -> bool:
+    kind = tree.kinds[path]
+    return kind == "templates" or (kind == "copies" and not has_same_content(f"{tree.top}/{path}", path))
+
+
+def clone(state: dict[str, Any], *, compares: bool) -> None:
+    """With `compares`, a file of an earlier clone is kept only if it still has the original content."""
     listings = [read_json(f"{directory}/files.json") for directory in REQUEST["installations"]]
     site = listings[0]["site"]
     trees = [environment_tree(index, listing["venv"]) for index, listing in enumerate(listings)]
 
     # The job's packages win, and then those of the later installation.
-    own = [name for name in distributions_in(site) if name not in state.get("distributions", [])]
+    own = [] if compares else [name for name in distributions_in(site) if name not in state.get("distributions", [])]
     shared = [(tree, name) for tree in trees for name in distributions_in(f"{tree.top}/{site}")]
     winners: dict[str, Tree | None] = {name_of(name): tree for tree, name in shared}
     winners.update(dict.fromkeys(map(name_of, own)))
@@ -285,7 +334,9 @@ def clone(state: dict[str, Any]) -> None:
     # Without IDs, the earlier clone was interrupted, and its files can be truncated.
     current = {path for path, origin in earlier.items() if "ids" in state and origin and origins.get(path) == origin}
     kept = {path for name in own for path in files_of(".", site, name)}
-    remove_paths([path for path in earlier if path not in current and path not in kept])
+    edited = {path for path, tree in owners.items() if compares and may_be_edited(tree, path)}
+    current -= edited
+    remove_paths([path for path in {*earlier, *edited} if path not in current and path not in kept])
 
     new_state = {
         "site": site,
@@ -323,6 +374,15 @@ def relocate(state: dict[str, Any]) -> None:
     write_json(STATE, {**state, "paths": PATHS})
 
 
+def adopt_replacement() -> None:
+    """A step has created the environment again, as `uv sync --python` does. The installations may not fit it."""
+    import glob
+
+    site = next(glob.iglob("lib/*/site-packages"), "bin")
+    os.mkdir("kruntimes")
+    write_json(STATE, {"isReplacement": True, "site": site, "paths": REQUEST["earlierPaths"], "templates": []})
+
+
 def add_generated_files() -> None:
     os.chdir(REQUEST["project"])
     for directory in REQUEST["installations"]:
@@ -341,19 +401,28 @@ def main() -> None:
     # An earlier agent can have left this program running.
     fcntl.flock(os.open(".", os.O_RDONLY), fcntl.LOCK_EX)
 
+    if REQUEST["earlierPaths"] and os.path.exists("pyvenv.cfg") and not os.path.exists("kruntimes"):
+        adopt_replacement()
+
     os.makedirs("kruntimes", exist_ok=True)
     state = read_json(STATE) if os.path.exists(STATE) else {}
     if state.get("paths", PATHS) != PATHS:
         relocate(state)
+    if state.get("isReplacement"):
+        return
+
     relink_shared_files()
 
+    compares = REQUEST["isSpare"] and hides_edits()
     has_bundled = os.path.islink("kruntimes/0") and os.readlink("kruntimes/0") == "image"
     if not has_bundled or state.get("ids", [])[:1] != REQUEST["ids"][:1]:
         copy_bundled_packages()
+    elif compares:
+        restore_bundled_packages()
 
     migrate(state)
-    if state.get("ids") != REQUEST["ids"]:
-        clone(state)
+    if compares or state.get("ids") != REQUEST["ids"]:
+        clone(state, compares=compares)
 
     if REQUEST["generated"] != "keep":
         add_generated_files()

@@ -29,7 +29,9 @@ spec = importlib.util.find_spec("pip")
 wheels = glob.glob(os.path.join(glob.escape(sysconfig.get_path("stdlib")), "ensurepip/_bundled/pip-*.whl"))
 pip = os.path.dirname(spec.origin) if spec and spec.origin else wheels and wheels[0] + "/pip"
 build = " ".join([sys.version, platform.machine()])
-print(json.dumps(dict(path=sys.executable, version="%d.%d.%d" % sys.version_info[:3], build=build, pip=pip or None)))
+variant = dict(implementation=sys.implementation.name, free="t" in sys.abiflags)
+version = "%d.%d.%d" % sys.version_info[:3]
+print(json.dumps(dict(variant, path=sys.executable, version=version, build=build, pip=pip or None)))
 """
 # Every image with pip can have these packages, so they do not show that projects rely on the image.
 BASIC_PACKAGES = {"pip", "setuptools", "wheel", "packaging", "distribute", "uv"}
@@ -81,16 +83,23 @@ def has_own_packages() -> bool:
     return any(re.split(r"[-.]", path.name)[0].lower() not in BASIC_PACKAGES for path in entries)
 
 
+def is_pinned(interpreter: dict[str, Any], pinned: str) -> bool:
+    match = re.fullmatch(r"([a-z]*)([\d.]+)(t?)", pinned)
+    if match is None:
+        return True
+
+    implementation, version, free_threaded = match.groups()
+    has_variant = implementation in ("", interpreter["implementation"]) and (interpreter["free"] or not free_threaded)
+    return has_variant and f"{interpreter['version']}.".startswith(f"{version}.")
+
+
 def choose(default: dict[str, Any], specifiers: list[str], pinned: str) -> dict[str, Any]:
-    wanted = numbers(pinned) if pinned else []
+    """Returns the default if no interpreter matches."""
 
-    def rank(interpreter: dict[str, Any]) -> list[bool]:
-        version = numbers(interpreter["version"])
-        has_minor_version = version[: len(wanted[:2])] == wanted[:2]
-        return [satisfies(interpreter["version"], specifiers), has_minor_version, version[: len(wanted)] == wanted]
+    def matches(interpreter: dict[str, Any]) -> bool:
+        return satisfies(interpreter["version"], specifiers) and is_pinned(interpreter, pinned)
 
-    candidates = [default] if all(rank(default)) else [default, *other_interpreters()]
-    return max(candidates, key=rank)
+    return default if matches(default) else next(filter(matches, other_interpreters()), default)
 
 
 def pip_settings() -> dict[str, str]:
@@ -131,9 +140,10 @@ def main() -> None:
     chosen = default if is_kept else best
 
     result = {
-        **chosen,
+        **{key: chosen[key] for key in ("path", "version", "build")},
         "pip": chosen["pip"] or default["pip"],
         "satisfies": satisfies(chosen["version"], request["specifiers"]),
+        "isPinned": is_pinned(chosen, request["pinned"]),
         "passedOver": best["version"] if is_kept else None,
         "isLocal": is_local,
         "imagePackages": site.getsitepackages() if chosen is default and not is_local else [],

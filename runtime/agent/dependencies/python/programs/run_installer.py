@@ -37,8 +37,25 @@ def isolate_pip(package: str) -> str:
     return str(link)
 
 
+def write_requirements(directory: Path, output: dict[str, str], printed: str) -> None:
+    lines: list[str] = re.findall(output["pattern"], printed, re.MULTILINE)
+    if "hashes" in output:
+        hashes = json.loads((directory / output["hashes"]).read_text("utf-8"))
+        lines = [" --hash=".join([line, *hashes.get(re.split("[= ]", line)[0], [])]) for line in lines]
+
+    files = {output["file"]: lines}
+    if "unhashed" in output:
+        files[output["file"]] = [line for line in lines if "--hash=" in line]
+        files[output["unhashed"]] = [line for line in lines if "--hash=" not in line]
+    for name, requirements in files.items():
+        (directory / name).write_text("".join(f"{line}\n" for line in requirements), "utf-8")
+
+
 def main() -> None:
     request = json.loads(sys.argv[1])
+    if "input" in request and Path(request["directory"], request["input"]).stat().st_size == 0:
+        return
+
     environment = Path(request["environment"])
     python = str(environment / "bin/python")
     if not environment.exists():
@@ -72,8 +89,7 @@ def main() -> None:
         sys.exit(result.returncode if result.returncode > 0 else 128 - result.returncode)
 
     if output:
-        lines = re.findall(output["pattern"], result.stdout, re.MULTILINE)
-        Path(request["directory"], output["file"]).write_text("\n".join(lines) + "\n", "utf-8")
+        write_requirements(Path(request["directory"]), output, result.stdout)
 
 
 main()
