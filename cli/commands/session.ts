@@ -6,7 +6,6 @@ import { openedSession } from "#sdk/sessions/client.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
 import type { Session } from "#sdk/sessions/session.ts";
 import { untilAborted } from "#util/aborted.ts";
-import { warnAboutPrivateFiles } from "../advice/private-files.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -168,7 +167,8 @@ export const addSession: AddCommand = (parent, env, end) => {
   const cp = subcommand(
     "cp",
     "Copies files and directories to or from a session. If TO is an existing directory or ends with a slash, FROM is copied " +
-      "into it. DIRECTORY/. copies only the contents. If an entry cannot be copied, the copy continues, and the exit code is 1.",
+      "into it. DIRECTORY/. copies only the contents. An upload skips .git, and the untracked files that Git ignores or that may " +
+      "contain secrets, such as .env. To copy such a file, name it. If an entry cannot be copied, the copy continues, and the exit code is 1.",
   )
     .summary("Copies files and directories to or from a session.")
     .argument("<FROM>", "source: a local path, or NAME:PATH in a session")
@@ -176,10 +176,6 @@ export const addSession: AddCommand = (parent, env, end) => {
     .action(async (from: string, to: string, flags: ClusterFlags) => {
       const endpoints = parseCopy(from, to);
       await inSession(endpoints.name, flags, async (session) => {
-        // The copy reports a path that cannot be read.
-        const kind = endpoints.upload ? await env.copies.kind(endpoints.source).catch(() => undefined) : undefined;
-        if (kind === "Directory") await warnAboutPrivateFiles(env, endpoints.source, { followsOuterLinks: true });
-
         // Disconnecting fails the transfer, which then removes its partial file.
         void untilAborted(env.interrupted).then(() => session.disconnect());
         await copy(env.copies, session, endpoints, (line) => env.err.write(line)).catch((error: unknown) => {

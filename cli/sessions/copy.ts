@@ -5,6 +5,7 @@ import type { CopyFiles } from "#sdk/local-files.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
 import { type CopyProblem, FolderCopy, isLocalError, remoteJoin, specialFile } from "#sdk/sessions/folder-copy.ts";
 import type { Sandbox } from "#sdk/sessions/sandbox.ts";
+import { SourceFolderError } from "#sdk/source/folder-error.ts";
 import { printable } from "#sdk/text.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -51,6 +52,7 @@ export async function copy(
   try {
     await (isUpload ? upload : download)({ files, session, report: (problem) => report.add(problem) }, source, target);
   } catch (error) {
+    if (error instanceof SourceFolderError) throw new CliError(error.message, { cause: error });
     if (!isLocalError(error)) throw error;
     throw new CliError(`the copy is incomplete: ${error.message}`, {
       advice: "Check the local path and its permissions.",

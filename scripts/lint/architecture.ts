@@ -170,7 +170,7 @@ export const adapters: readonly string[] = [
   "sdk/typescript/sessions/copy-files.ts",
   "sdk/typescript/source/compressed-size.ts",
   "sdk/typescript/source/git-files.ts",
-  "sdk/typescript/source/ignored-files.ts",
+  "sdk/typescript/source/file-selection.ts",
   "sdk/typescript/source/known-archives.ts",
   "sdk/typescript/source/list-folder.ts",
   "sdk/typescript/source/private-files.ts",

@@ -128,6 +128,20 @@ test("a copy keeps a single file's mode, and reports skipped entries and local e
   });
 });
 
+test("a copy of a repository follows Git, and copies any file that you name", async () => {
+  await open("git");
+  const script = `git init -q repo; cd repo; echo '*.csv' > .gitignore; touch .env tracked.csv ignored.csv ../outer
+    git add -f tracked.csv; ln -s ../outer link`;
+  execFileSync("sh", ["-ec", script], { cwd: directory });
+  const { code, err } = await krt(["cp", `${directory}/repo`, "git:"]);
+  const skipped = Array.from(err.matchAll(/skipped .*repo\/(.*?): /g), ([, name]) => name);
+  expect([code, skipped]).toEqual([0, [".env", ".git", "ignored.csv", "link"]]);
+
+  for (const name of [".env", ".git"]) await krt(["cp", `${directory}/repo/${name}`, "git:repo/"]);
+  const listed = await krt(["exec", "git", "cd repo; test -f .git/index && LC_ALL=C ls -A | xargs"]);
+  expect(listed.out).toBe(".env .git .gitignore tracked.csv\n");
+});
+
 const oddEntries = String.raw`mkdir odd; cd odd; mkfifo pipe; ln -s nowhere dangling; ln -s loop loop; ln -s .. parent
   for name in 'a\tb' 'c\nd' 'e\377' '~' ${"n".repeat(255)} z; do echo content > "./$(printf "$name")"; done`;
 const copiedNames = ["a\tb", "c\nd", "n".repeat(255), "z", "~"];

@@ -114,16 +114,12 @@ describe("generated layouts", () => {
     expect(selection?.files?.toSorted()).toEqual(listed(root, "--others", "--exclude-per-directory=.gitignore"));
   });
 
-  test("in a repository, it has Git's files, except for the tracked files that .gitignore lists", async () => {
+  test("in a repository, it has the files that Git tracks or would add", async () => {
     const root = await repositoryOf({ ...files, ".gitignore": "*/lib/x\n", ".git/info/exclude": "a.d/\n*.pem\n" });
     await writeFile(globalIgnoreFile, "x.py\n/*/b/\n");
     const tracked = Object.keys(files).filter((_, index) => index % 3 === 0);
     git(root, "update-index", "--add", "--", ...tracked);
-    const expected = (folder: string): string[] => {
-      const trackedButListed = listed(folder, "--cached", "--ignored", "--exclude-per-directory=.gitignore");
-      const all = listed(folder, "--cached", "--others", "--exclude-standard");
-      return all.filter((path) => !trackedButListed.includes(path));
-    };
+    const expected = (folder: string) => listed(folder, "--cached", "--others", "--exclude-standard");
 
     const folders = ["", "0", "1", "2", "3"].map((name) => join(root, name)).filter((at) => expected(at).length > 0);
     const selections = await select(...folders);
@@ -138,13 +134,12 @@ test("Git's other ignore files apply to untracked files, and the reason is repor
   git(root, "add", "--force", "docs/personal", "tracked.log");
   expect(await select(root)).toEqual([
     {
-      files: [".gitignore", "app", "docs/personal"],
+      files: [".gitignore", "app", "docs/personal", "tracked.log"],
       leftOut: {
         ".git": "Git data",
         mine: "ignored by Git",
         notes: "ignored by Git",
         personal: "ignored by Git",
-        "tracked.log": "listed in .gitignore",
       },
     },
   ]);
@@ -152,11 +147,11 @@ test("Git's other ignore files apply to untracked files, and the reason is repor
 
 test("a symbolic link does not bring in an ignored file", async () => {
   const files = empty("config/base", "config/production", "config/personal", "config/unused", "private/key");
-  const root = await repositoryOf({ ...files, ".gitignore": "config/production\nprivate/\nalias/unused" });
+  const root = await repositoryOf({ ...files, ".gitignore": "config/production\nprivate/" });
   const links = { alias: "config", chain: "key", folder: "private", key: "private/key", mine: "config/personal" };
   for (const [name, target] of Object.entries(links)) await symlink(target, join(root, name));
   const [selection] = await select(root);
-  expect(selection?.files).toEqual([".gitignore", "alias/base", "config/base", "config/unused"]);
+  expect(selection?.files).toEqual([".gitignore", "alias/base", "alias/unused", "config/base", "config/unused"]);
   expect(selection?.leftOut).toMatchObject({ key: "links to an ignored file", "alias/personal": "ignored by Git" });
 });
 
@@ -164,7 +159,7 @@ test("submodules and nested repositories are included, without the files that th
   const library = await repositoryOf(empty("code"));
   git(library, "add", ".");
   git(library, "commit", "--quiet", "--message=one");
-  const nested = { ...empty("nested/code", "nested/mine", "nested/key.pem"), "nested/.git/info/exclude": "mine" };
+  const nested = { ...empty("nested/code", "nested/mine", "nested/test.pem"), "nested/.git/info/exclude": "mine" };
   const root = await repositoryOf({ ...nested, ".gitignore": "*.pem" });
   git(`${root}/nested`, "init", "--quiet");
   for (const name of ["module", "copied"])
@@ -172,30 +167,92 @@ test("submodules and nested repositories are included, without the files that th
   await rm(`${root}/copied/.git`);
   await writeFile(`${root}/module/personal`, "");
   const [selection] = await select(root);
-  expect(selection?.files).toEqual([".gitignore", ".gitmodules", "copied/code", "module/code", "nested/code"]);
+  expect(selection?.files).toEqual([
+    ".gitignore",
+    ".gitmodules",
+    "copied/code",
+    "module/code",
+    "nested/code",
+    "nested/test.pem",
+  ]);
 });
 
 test("an ignored folder can be the source", async () => {
-  const files = empty("dist/app.js", "dist/web/app.js", "personal/app");
+  const files = empty("dist/app.js", "dist/web/app.js", "dist/web/.env", "dist/.env.test", "personal/app");
   const root = await repositoryOf({ ...files, ".gitignore": "dist/\n*.js" });
+  git(root, "add", "--force", "dist/.env.test");
   const selections = await select(`${root}/dist`, `${root}/dist/web`, `${root}/personal`);
-  expect(selections.map(({ files }) => files)).toEqual([["app.js", "web/app.js"], ["app.js"], ["app"]]);
+  expect(selections.map(({ files }) => files)).toEqual([[".env.test", "app.js", "web/app.js"], ["app.js"], ["app"]]);
+});
+
+test("a tracked file is uploaded whatever its name is, but its untracked neighbors are not", async () => {
+  const tracked = [".secrets/README", "node_modules/patched/a.js", "tests/.env.test", "tests/venv/pyvenv.cfg"];
+  const root = await repositoryOf({
+    ...empty(...tracked, ".env", ".secrets/key", "deleted", "node_modules/other/a.js", "tests/venv/lib"),
+    ".gitignore": "!.env",
+  });
+  git(root, "add", "deleted", ...tracked);
+  await rm(`${root}/deleted`);
+  expect(await select(root)).toEqual([
+    {
+      files: [".gitignore", ...tracked],
+      leftOut: {
+        ".env": "may contain secrets",
+        ".git": "Git data",
+        ".secrets/key": "may contain secrets",
+        "node_modules/other": "installed packages",
+        "tests/venv/lib": "virtual environment",
+      },
+    },
+  ]);
+});
+
+test.each(["", "1"])("what a sparse checkout or a submodule lacks is reported (other owner: %j)", async (isForeign) => {
+  const root = await repositoryOf(empty("app/main", "data/a.csv"));
+  git(root, "add", ".");
+  await mkdir(`${root}/app/module`);
+  git(root, "update-index", "--add", "--cacheinfo", `160000,${"1".repeat(40)},app/module`);
+  git(root, "commit", "--quiet", "--message=one");
+  git(root, "sparse-checkout", "set", "app");
+  vi.stubEnv("GIT_TEST_ASSUME_DIFFERENT_OWNER", isForeign);
+  expect(await select(root)).toEqual([
+    {
+      files: ["app/main"],
+      leftOut: { ".git": "Git data", "app/module": "not checked out", "data/a.csv": "not checked out" },
+    },
+  ]);
 });
 
 test.each([
-  ["the repository belongs to another user", "GIT_TEST_ASSUME_DIFFERENT_OWNER", "1", ["app"]],
-  ["a Git hook selects another repository", "GIT_DIR", "/nowhere", ["app"]],
-  ["Git is not installed, only .gitignore applies", "PATH", "/nowhere", ["app", "mine", "personal"]],
-])("if %s", async (_, variable, value, expected) => {
-  const files = empty("src/app", "src/mine", "src/personal", "src/a.log");
+  ["the repository belongs to another user", "GIT_TEST_ASSUME_DIFFERENT_OWNER", "1"],
+  ["a Git hook selects another repository", "GIT_DIR", "/nowhere"],
+])("Git also decides if %s", async (_, variable, value) => {
+  const files = empty("src/app", "src/mine", "src/personal", "src/a.log", "src/tracked.log");
   const root = await repositoryOf({ ...files, ".gitignore": "*.log", ".git/info/exclude": "/src/mine" });
+  git(root, "add", "--force", "src/tracked.log");
+  git(root, "update-index", "--split-index");
   vi.stubEnv(variable, value);
-  expect(await select(`${root}/src`)).toMatchObject([{ files: expected }]);
+  expect(await select(`${root}/src`)).toMatchObject([{ files: ["app", "tracked.log"] }]);
+});
+
+test("without Git, a repository is rejected, and .gitignore applies to any other folder", async () => {
+  const files = { ...empty("app", "a.log"), ".gitignore": "*.log" };
+  const folders = [await repositoryOf(files), await folderOf(files)];
+  vi.stubEnv("PATH", "/nowhere");
+  expect(await select(...folders)).toMatchObject([
+    { error: expect.stringContaining("Git is not installed") },
+    { files: [".gitignore", "app"] },
+  ]);
+});
+
+test("a worktree whose repository is missing is rejected", async () => {
+  const root = await folderOf({ app: "", ".git": "gitdir: /nowhere" });
+  expect((await select(root))[0]?.error).toContain("not a git repository");
 });
 
 test("a linked worktree uses the shared exclude file, even if it belongs to another user", async () => {
-  const root = await repositoryOf({ app: "", ".git/info/exclude": "mine" });
-  git(root, "add", ".");
+  const root = await repositoryOf({ app: "", ".git/info/exclude": "mine\napp" });
+  git(root, "add", "--force", "app");
   git(root, "commit", "--quiet", "--message=one");
   git(root, "worktree", "add", "--quiet", "linked");
   await writeFile(`${root}/linked/mine`, "");
@@ -219,7 +276,7 @@ test("Git starts no program that the repository configures", async () => {
 test("nothing is uploaded if Git cannot read the user's configuration", async () => {
   const root = await repositoryOf(empty("app"));
   await writeFile(join(globalIgnoreFile, "../config"), "[");
-  expect((await select(root))[0]?.error).toMatch(/^could not ask Git which files of .* it ignores: .*bad config/);
+  expect((await select(root))[0]?.error).toMatch(/^could not ask Git which files of .* to upload: .*bad config/);
 });
 
 test("a large file is rejected if it cannot fit, and accepted if it compresses well", async () => {

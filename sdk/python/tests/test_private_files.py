@@ -1,4 +1,4 @@
-"""The warning about the ignored files of an explicit copy."""
+"""The warning about the ignored files among a Batch's input files."""
 
 import subprocess
 from pathlib import Path
@@ -16,5 +16,5 @@ def test_a_warning_names_ignored_files_and_links_to_them(tmp_path: Path, caplog:
         (folder / name).touch()
     (folder / "link").symlink_to("key.pem")
     warn_about_private_files(folder, ["main.py"])
-    warn_about_private_files(folder)
+    warn_about_private_files(folder, ["main.py", "key.pem", ".env", "link"])
     assert [message.partition(": ")[2] for message in caplog.messages] == [".env, key.pem, link"]

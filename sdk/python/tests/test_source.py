@@ -48,7 +48,7 @@ def test_a_folder_of_a_repository_has_the_files_that_git_would_add(tmp_path: Pat
 
 @pytest.mark.parametrize(
     ("target", "why"),
-    [("../outside", "outside the folder"), ("missing", "does not exist"), (".", "contains it"), (".env", "never included")],
+    [("../outside", "outside the folder"), ("missing", "does not exist"), (".", "contains it")],
 )
 def test_an_unsafe_symbolic_link_is_rejected(tmp_path: Path, target: str, why: str) -> None:
     root = write(tmp_path, "outside", "app/a", "app/.env") / "app"

@@ -7,6 +7,7 @@ import { join, sep } from "node:path";
 import type { CopyFiles } from "#sdk/local-files.ts";
 import { isInside } from "#util/paths.ts";
 import { foldedName, isLocalName, isRepositoryMetadata } from "../artifacts/local-names.ts";
+import type { LeftOut } from "../source/left-out.ts";
 import { OperationFailedError } from "./errors.ts";
 import type { Sandbox } from "./sandbox.ts";
 
@@ -22,8 +23,6 @@ export interface FolderCopyDeps {
   readonly session: Pick<Sandbox, "listFiles" | "makeDirectory" | "readStream" | "writeFile">;
   /** Called in the order of the entries. */
   readonly report: (problem: CopyProblem) => void;
-  /** An upload skips links whose target is outside this real path. */
-  readonly boundary?: string;
   /** Called for each entry and each chunk. An error that it throws ends the copy. */
   readonly onProgress?: (entries: number, bytes: number) => void;
 }
@@ -45,13 +44,23 @@ export class FolderCopy {
   fileCount = 0;
   readonly #deps: FolderCopyDeps;
   readonly #pending: Promise<Outcome>[] = [];
+  /** Why an upload leaves out an entry, by its real path. */
+  #reasons: ReadonlyMap<string, string> = new Map();
 
   constructor(deps: FolderCopyDeps) {
     this.#deps = deps;
   }
 
-  upload(from: string, to: string): Promise<void> {
-    return this.#finish(this.#uploadDirectory(from, to, []));
+  /**
+   * Returns the entries that the rules for uploads have left out, which are also reported.
+   * @throws SourceFolderError if Git fails
+   */
+  async upload(from: string, to: string): Promise<readonly LeftOut[]> {
+    const root = await this.#deps.files.realPath(from);
+    const leftOut = await (await import("../source/file-selection.ts")).findLeftOut(root);
+    this.#reasons = new Map(leftOut.map(({ path, reason }) => [join(root, path), reason]));
+    await this.#finish(this.#uploadDirectory(from, to, []));
+    return leftOut;
   }
 
   download(from: string, to: string): Promise<void> {
@@ -60,7 +69,7 @@ export class FolderCopy {
 
   /** @param ancestors the real paths of the directories that are being copied */
   async #uploadDirectory(from: string, to: string, ancestors: readonly string[]): Promise<Outcome> {
-    const { files, session, boundary } = this.#deps;
+    const { files, session } = this.#deps;
     const realPath = await files.realPath(from);
     if (ancestors.some((ancestor) => isInside({ path: ancestor, directory: realPath, separator: sep }))) {
       return skipped(from, "it is a symbolic link to one of its parent directories, which would cause an endless loop");
@@ -74,16 +83,14 @@ export class FolderCopy {
       await this.#visit(local, async () => {
         if (!validName) return skipped(local, notUtf8);
 
+        const reason = this.#reasons.get(join(realPath, name));
+        if (reason !== undefined) return skipped(local, reason);
+
         const kind = await files.kind(local);
         if (kind === undefined)
           return skipped(local, "it is a broken symbolic link, or it was deleted during the copy");
-        if (
-          boundary !== undefined &&
-          !isInside({ path: await files.realPath(local), directory: boundary, separator: sep })
-        ) {
+        if (!isInside({ path: await files.realPath(local), directory: ancestors[0] ?? realPath, separator: sep }))
           return skipped(local, "it is a link that leaves the folder");
-        }
-
         if (kind === "Other") return skipped(local, specialFile);
         if (kind === "Directory") return this.#uploadDirectory(local, remote, [...ancestors, realPath]);
 

@@ -1,7 +1,7 @@
 /** `uploadFolder` and `downloadFolder`. */
 import type { FolderResult } from "#api/sessions/files.ts";
+import { warnAboutLeftOut } from "../source/left-out.ts";
 import { printable } from "../text.ts";
-import { emitWarning } from "../warning.ts";
 import { OperationFailedError } from "./errors.ts";
 import { type CopyProblem, FolderCopy, type FolderCopyDeps } from "./folder-copy.ts";
 import type { FolderOptions } from "./session-files.ts";
@@ -10,13 +10,10 @@ const defaultMaxBytes = 10 * 1024 ** 3;
 const maxEntries = 1_000_000;
 const namedFailures = 5;
 
-type FolderDeps = Pick<FolderCopyDeps, "files" | "session" | "boundary">;
+type FolderDeps = Pick<FolderCopyDeps, "files" | "session">;
 
-export async function uploadFolder(deps: FolderDeps, from: string, to: string, options: FolderOptions) {
-  const boundary = await deps.files.realPath(from);
-  const warning = await (await import("../source/private-files.ts")).privateFilesWarning(boundary);
-  if (warning !== undefined) emitWarning(warning);
-  return copyFolder({ ...deps, boundary }, options, (copy) => copy.upload(from, to));
+export function uploadFolder(deps: FolderDeps, from: string, to: string, options: FolderOptions) {
+  return copyFolder(deps, options, async (copy) => warnAboutLeftOut(from, { leftOut: await copy.upload(from, to) }));
 }
 
 export function downloadFolder(deps: FolderDeps, from: string, to: string, options: FolderOptions) {

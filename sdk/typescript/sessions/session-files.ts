@@ -41,8 +41,8 @@ export interface SessionFiles {
    */
   watch(path?: string, options?: WatchOptions): Promise<DirectoryWatch>;
   /**
-   * Copies the contents of a folder on this machine into a directory of the session. Links that leave the folder are
-   * skipped.
+   * Copies the contents of a folder on this machine into a directory of the session. It skips `.git`, links that
+   * leave the folder, and the untracked files that Git ignores or that may contain secrets, such as `.env`.
    *
    * @throws OperationFailedError with the reason `FileFailed` after the copy, if some entries could not be copied
    */

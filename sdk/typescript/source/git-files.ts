@@ -1,7 +1,7 @@
 /** Adapter: asks Git which files of a directory belong to its repository. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative, resolve, sep } from "node:path";
 import { readFileLimited } from "#system/read-limited.ts";
@@ -9,20 +9,33 @@ import { SourceFolderError } from "./folder-error.ts";
 
 /** The files that Git tracks or would add. Paths are relative to the listed directory, with `/` as the separator. */
 export class GitFiles {
+  /** The tracked entries that a checkout can lack: submodules, and the files outside a sparse checkout. */
+  readonly optional: string[] = [];
   readonly #ignoresCase: boolean;
-  readonly #entries: ReadonlySet<string>;
+  readonly #entries = new Set<string>();
   readonly #directories = new Set<string>();
+  /** The tracked files, and the directories that contain them. */
+  readonly #tracked = new Set<string>();
 
-  constructor(paths: readonly string[], ignoresCase: boolean) {
+  /** @param listed the output of `git ls-files -z -t --stage` */
+  constructor(listed: string, ignoresCase: boolean) {
     this.#ignoresCase = ignoresCase;
-    this.#entries = new Set(paths.map((path) => this.#key(path.replace(/\/$/, ""))));
-    for (const entry of this.#entries) {
-      for (const { index } of entry.matchAll(/\//g)) this.#directories.add(entry.slice(0, index));
+    for (const [, tag, mode, path = ""] of listed.matchAll(/(?:\? |(\w) (\d+) \w+ \d\t)([^\0]*?)\/?\0/g)) {
+      const key = this.#key(path);
+      const parents = Array.from(key.matchAll(/\//g), ({ index }) => key.slice(0, index));
+      this.#entries.add(key);
+      for (const parent of parents) this.#directories.add(parent);
+      for (const tracked of tag === undefined ? [] : [key, ...parents]) this.#tracked.add(tracked);
+      if (tag === "S" || mode === "160000") this.optional.push(path);
     }
   }
 
   has(path: string): boolean {
     return this.#entries.has(this.#key(path)) || this.hasFilesIn(path);
+  }
+
+  tracks(path: string): boolean {
+    return this.#tracked.has(this.#key(path));
   }
 
   /** The result is false for a submodule or a nested repository, because Git lists only its name. */
@@ -37,58 +50,75 @@ export class GitFiles {
 }
 
 /**
- * Returns undefined if Git is not installed, or if it ignores the directory itself.
  * @param repository the directory that contains `.git`
  * @throws SourceFolderError if Git fails
  */
-export async function listGitFiles(repository: string, directory: string): Promise<GitFiles | undefined> {
-  try {
-    return await list(repository, directory, []);
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    if (error.code === "ENOENT") return undefined;
-  }
+export function listGitFiles(repository: string, directory: string): Promise<GitFiles> {
+  return askGit(repository, async (options) => {
+    const args = ["ls-files", "-z", "-t", "--stage", "--cached", "--others", "--exclude-standard"];
+    return new GitFiles(await git(directory, [...options, ...args]), existsSync(join(repository, ".GIT")));
+  });
+}
 
-  // Git does not open a repository that is damaged or belongs to another user, which is common in containers. An empty
-  // repository applies the same ignore files, without reading the untrusted configuration.
+/** @throws SourceFolderError if Git fails */
+export async function isIgnoredFolder(repository: string, directory: string): Promise<boolean> {
+  if (directory === repository) return false;
+
+  const path = `./${relative(repository, directory).replaceAll(sep, "/")}`;
+  return askGit(repository, async (options) => {
+    try {
+      await git(repository, [...options, "check-ignore", "--quiet", "--no-index", path]);
+      return true;
+    } catch (error) {
+      if (error instanceof GitError && error.code === 1) return false;
+      throw error;
+    }
+  });
+}
+
+/** @param ask passes the options to Git */
+async function askGit<T>(repository: string, ask: (options: readonly string[]) => Promise<T>): Promise<T> {
+  try {
+    return await ask([]);
+  } catch (cause) {
+    if (!(cause instanceof GitError)) throw cause;
+
+    const problem = cause.code === "ENOENT" ? "Git is not installed; install it" : cause.message;
+    const advice = "To upload the folder without Git, copy it out of the repository, without .git";
+    const message = `could not ask Git which files of the repository ${repository} to upload: ${problem}\n${advice}`;
+    return askScratchRepository(repository, ask).catch(() => {
+      throw new SourceFolderError(message, { cause });
+    });
+  }
+}
+
+/**
+ * Git does not open a repository that belongs to another user, which is common in containers, because its configuration
+ * can start programs. An empty repository gets only the list of tracked files and the ignore rules.
+ */
+async function askScratchRepository<T>(repository: string, ask: (options: readonly string[]) => Promise<T>) {
+  const { own, common } = await gitDirectories(repository);
   const scratch = await mkdtemp(join(tmpdir(), "kruntimes-ignore-"));
   try {
     await git(scratch, ["init", "--quiet", "--template="]);
-    const excludeFile = join(await commonDirectory(repository), "info", "exclude");
-    if (existsSync(excludeFile)) await cp(excludeFile, join(scratch, ".git", "info", "exclude"), { dereference: true });
-    return await list(repository, directory, [`--git-dir=${join(scratch, ".git")}`, `--work-tree=${repository}`]);
-  } catch (cause) {
-    if (!(cause instanceof GitError)) throw cause;
-    throw new SourceFolderError(`could not ask Git which files of ${directory} it ignores: ${cause.message}`, {
-      cause,
-    });
+    // This fails if the repository's data is missing, so that tracked files never count as untracked.
+    const indexes = (await readdir(own)).filter((name) => /^(index$|sharedindex\.)/.test(name));
+    const excludes = existsSync(join(common, "info/exclude")) ? ["info/exclude"] : [];
+    for (const name of [...indexes, ...excludes])
+      await cp(join(indexes.includes(name) ? own : common, name), join(scratch, ".git", name), { dereference: true });
+
+    return await ask([`--git-dir=${join(scratch, ".git")}`, `--work-tree=${repository}`]);
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
 }
 
 /** In a submodule or a linked worktree, `.git` is a file that names the directory. See gitrepository-layout(5). */
-async function commonDirectory(repository: string): Promise<string> {
+async function gitDirectories(repository: string): Promise<{ own: string; common: string }> {
   const read = async (file: string) => (await readFileLimited(file).then(String, () => "")).trimEnd();
   const gitFile = await read(join(repository, ".git"));
-  const gitDirectory = resolve(repository, gitFile.replace(/^gitdir: /, "") || ".git");
-  return resolve(gitDirectory, await read(join(gitDirectory, "commondir")));
-}
-
-async function list(repository: string, directory: string, options: readonly string[]): Promise<GitFiles | undefined> {
-  if (directory !== repository) {
-    const path = `./${relative(repository, directory).replaceAll(sep, "/")}`;
-    try {
-      await git(repository, [...options, "check-ignore", "--quiet", "--no-index", path]);
-      return undefined;
-    } catch (error) {
-      const isNotIgnored = error instanceof GitError && error.code === 1;
-      if (!isNotIgnored) throw error;
-    }
-  }
-
-  const listed = await git(directory, [...options, "ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
-  return new GitFiles(listed.split("\0"), existsSync(join(repository, ".GIT")));
+  const own = resolve(repository, gitFile.replace(/^gitdir: /, "") || ".git");
+  return { own, common: resolve(own, await read(join(own, "commondir"))) };
 }
 
 class GitError extends Error {

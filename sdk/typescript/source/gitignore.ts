@@ -1,6 +1,7 @@
 /**
- * Matches the patterns of gitignore(5). `gitignore.py` in the Python SDK is the same algorithm, and tests compare both
- * with Git. The available libraries also match the parents of a path, so their results differ after a negated pattern.
+ * Matches the patterns of gitignore(5) in a folder that is not in a repository. `gitignore.py` in the Python SDK is the
+ * same algorithm, and tests compare both with Git. The available libraries also match the parents of a path, so their
+ * results differ after a negated pattern.
  */
 
 export interface IgnoreRule {

@@ -1,13 +1,13 @@
 /** Adapter: selects the files of a folder that belong in a source. */
-import { lstatSync, type Stats } from "node:fs";
+import { existsSync, lstatSync, type Stats } from "node:fs";
 import { readdir, realpath, stat } from "node:fs/promises";
-import { basename, dirname, join, relative, sep } from "node:path";
+import { basename, join, sep } from "node:path";
 import { sourceLimits } from "#api/sources/folder.ts";
-import { checkRelativePath, reservedDirectory } from "#api/validation/paths.ts";
-import { tryOrUndefined } from "#util/fallback.ts";
+import { checkRelativePath } from "#api/validation/paths.ts";
 import { isInside } from "#util/paths.ts";
+import { FileSelection, pathIn } from "./file-selection.ts";
 import { SourceFolderError } from "./folder-error.ts";
-import { IgnoredFiles } from "./ignored-files.ts";
+import type { LeftOut } from "./left-out.ts";
 
 export interface SourceFile {
   /** The path in the source, with `/` as the separator. */
@@ -18,24 +18,12 @@ export interface SourceFile {
   readonly isExecutable: boolean;
 }
 
-/** A file or directory that is not part of the source. */
-export interface LeftOut {
-  readonly path: string;
-  /** For example `listed in .gitignore`. */
-  readonly reason: string;
-}
-
-export const secretName = /^\.(envrc|(env|secrets)(\..*)?)$/;
-
-const neverIncluded: readonly (readonly [RegExp, string])[] = [
-  [/^\.git$/, "Git data"],
+const generatedNames: readonly (readonly [RegExp, string])[] = [
   [/^node_modules$/, "installed packages"],
   [/^(__pycache__|\.(mypy|pytest|ruff)_cache|\.tox|\.nox|\.ipynb_checkpoints)$/, "Python cache"],
-  [secretName, "may contain secrets"],
-  [new RegExp(`^\\${reservedDirectory}$`), "kruntimes data"],
 ];
 
-export const trimAdvice = "list the files that the program does not need in .gitignore";
+export const trimAdvice = "list the files that the program does not need in .gitignore and untrack them";
 
 /**
  * Lists the files in a fixed order, and follows symbolic links that stay inside the folder.
@@ -48,7 +36,7 @@ export async function listFolder(
   const root = await realpath(directory);
   if (!(await stat(root)).isDirectory()) throw new SourceFolderError(`${directory} is not a folder`);
 
-  const ignored = gitignore ? new IgnoredFiles(root) : undefined;
+  const selection = new FileSelection(root, { gitignore, untrackedReason: generatedReason });
   const files: SourceFile[] = [];
   const leftOut: LeftOut[] = [];
   let entries = 0;
@@ -83,9 +71,7 @@ export async function listFolder(
       const file = join(currentDirectory, name);
       // The thread pool would cost several times more than the system call.
       const linkInfo = lstatSync(file);
-      const reason =
-        exclusionReason(file, !linkInfo.isFile()) ??
-        (await ignored?.reason(path, realPrefix + name, linkInfo.isDirectory()));
+      const reason = await selection.reason(realPrefix + name, linkInfo);
       if (reason !== undefined) {
         leftOut.push({ path, reason });
         continue;
@@ -96,11 +82,6 @@ export async function listFolder(
 
       const real = linkInfo.isSymbolicLink() ? await follow(root, file, path) : file;
       const info = linkInfo.isSymbolicLink() ? await stat(real) : linkInfo;
-      if (linkInfo.isSymbolicLink() && (await ignored?.coversTarget(pathIn(root, real), info.isDirectory()))) {
-        leftOut.push({ path, reason: "links to an ignored file" });
-        continue;
-      }
-
       countEntry();
       if (info.isDirectory()) {
         checkNesting(parents, real, path);
@@ -113,7 +94,7 @@ export async function listFolder(
   }
 
   await walk([root], "");
-  return { files, leftOut };
+  return { files, leftOut: [...leftOut, ...selection.notCheckedOut()] };
 }
 
 const sortByBytes = (names: readonly string[]): string[] =>
@@ -122,19 +103,15 @@ const sortByBytes = (names: readonly string[]): string[] =>
     .sort((a, b) => Buffer.compare(a.bytes, b.bytes))
     .map(({ name }) => name);
 
-const pathIn = (root: string, file: string): string => relative(root, file).replaceAll(sep, "/");
-
 function checkNesting(parents: readonly string[], real: string, path: string): void {
   if (parents.includes(real)) throw invalid(path, "is a symbolic link to a directory that contains it");
   if (parents.length >= sourceLimits.depth) throw invalid(path, `is more than ${parents.length - 1} levels deep`);
 }
 
 const invalid = (path: string, problem: string) =>
-  new SourceFolderError(`${JSON.stringify(path)} ${problem}; remove it, or list it in .gitignore`);
+  new SourceFolderError(`${JSON.stringify(path)} ${problem}; remove it, or list it in .gitignore and untrack it`);
 
-/**
- * Returns the real path of a link's target. A link must not bring in a file that would otherwise stay on this machine.
- */
+/** Returns the real path of a link's target. */
 async function follow(root: string, link: string, path: string): Promise<string> {
   const real = await realpath(link).catch(() => undefined);
   if (real === undefined) throw invalid(path, "is a symbolic link whose target does not exist");
@@ -142,24 +119,15 @@ async function follow(root: string, link: string, path: string): Promise<string>
     throw invalid(path, `is a symbolic link to ${real}, which is outside the folder`);
   }
 
-  for (let at = real; at !== root; at = dirname(at)) {
-    if (exclusionReason(at) !== undefined) {
-      throw invalid(path, `is a symbolic link to ${relative(root, real)}, which is never included`);
-    }
-  }
-
   return real;
 }
 
-function exclusionReason(file: string, mayBeDirectory = true): string | undefined {
-  if (mayBeDirectory && isVirtualEnvironment(file)) return "virtual environment";
+function generatedReason(file: string): string | undefined {
+  if (isVirtualEnvironment(file)) return "virtual environment";
 
   const name = basename(file);
-  return neverIncluded.find(([pattern]) => pattern.test(name))?.[1];
+  return generatedNames.find(([pattern]) => pattern.test(name))?.[1];
 }
 
 const isVirtualEnvironment = (directory: string): boolean =>
-  exists(join(directory, "pyvenv.cfg")) || exists(join(directory, "conda-meta", "history"));
-
-const exists = (path: string): boolean =>
-  tryOrUndefined(() => lstatSync(path, { throwIfNoEntry: false })) !== undefined;
+  existsSync(join(directory, "pyvenv.cfg")) || existsSync(join(directory, "conda-meta", "history"));

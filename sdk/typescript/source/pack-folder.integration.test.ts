@@ -100,7 +100,6 @@ test.each([
   ["missing", "whose target does not exist"],
   ["link", "whose target does not exist"],
   [".", "a directory that contains it"],
-  [".env", "which is never included"],
 ])("a symbolic link to %s is rejected unless it is ignored", async (target, reason) => {
   const root = `${await folderOf(empty("outside", "app-2/a", "app/a", "app/.env"))}/app`;
   await symlink(target, `${root}/link`);

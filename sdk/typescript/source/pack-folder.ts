@@ -5,14 +5,15 @@ import { createReadStream, readFileSync } from "node:fs";
 import { Gzip } from "fflate";
 import { maxUploadBytes, type UploadRef } from "#api/artifacts/upload-api.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
-import { emitWarning } from "#sdk/warning.ts";
 import { minCompressedBytes } from "./compressed-size.ts";
 import { SourceFolderError } from "./folder-error.ts";
 import { findArchive, rememberArchive } from "./known-archives.ts";
-import { type LeftOut, listFolder, type SourceFile, trimAdvice } from "./list-folder.ts";
+import { describeLeftOut, type LeftOut } from "./left-out.ts";
+import { listFolder, type SourceFile, trimAdvice } from "./list-folder.ts";
 import { uploadRefOf } from "./upload.ts";
 
 export { SourceFolderError } from "./folder-error.ts";
+export { describeLeftOut, warnAboutLeftOut } from "./left-out.ts";
 
 export interface PackedFolder {
   /** The folder as a tar.gz archive. */
@@ -37,12 +38,12 @@ type Entry = readonly Uint8Array[];
 /** A smaller folder is compressed within a few milliseconds, and leaves nothing in the cache. */
 const minRememberedBytes = 256 * 1024;
 const compressBytes = 1024 * 1024;
-const gitignoreAdvice = /(, or|;) list [a-z ]+ in \.gitignore$/;
+const gitignoreAdvice = /(, or|;) list [a-z ]+ in \.gitignore and untrack (it|them)$/;
 
 /**
  * Packs a folder. The archive depends only on the paths, contents and executable bits of the files, so an unchanged
- * folder gives the same bytes on every machine. It leaves out what Git ignores, `.git`, `node_modules`, virtual
- * environments, Python caches, and `.env` and `.secrets` files.
+ * folder gives the same bytes on every machine. It includes every file that Git tracks. Of the other files, it leaves
+ * out what Git ignores, `.git`, `node_modules`, virtual environments, Python caches, and `.env` and `.secrets` files.
  *
  * @throws SourceFolderError
  */
@@ -98,22 +99,6 @@ async function withFiles<T>(
     if (!(cause instanceof Error && "syscall" in cause)) throw cause;
     throw new SourceFolderError(`could not read the folder ${directory}: ${cause.message}`, { cause });
   }
-}
-
-/** Returns one line that lists what was left out and why, or undefined if nothing was. */
-export function describeLeftOut({ leftOut }: Pick<PackedFolder, "leftOut">): string | undefined {
-  const groups = [...Map.groupBy(leftOut, ({ reason }) => reason)].map(([reason, entries]) => {
-    const examples = entries.slice(0, 3).map(({ path }) => (/^[\w./@+-]+$/.test(path) ? path : JSON.stringify(path)));
-    return `${examples.join(", ")}${entries.length > examples.length ? ` and ${entries.length - examples.length} more` : ""} (${reason})`;
-  });
-  return groups.length === 0 ? undefined : `left out ${groups.join("; ")}`;
-}
-
-/** Warns about what was left out, unless no program could miss it. */
-export function warnAboutLeftOut(directory: string, { leftOut }: Pick<PackedFolder, "leftOut">): void {
-  if (leftOut.every(({ reason }) => reason === "Git data" || reason === "Python cache")) return;
-
-  emitWarning(`${directory}: ${describeLeftOut({ leftOut })}`);
 }
 
 /** The bytes must not change between releases, because their digest identifies a source or an input in earlier runs. */

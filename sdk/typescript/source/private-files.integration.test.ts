@@ -15,9 +15,8 @@ test("a warning names ignored files, files for secrets, and links to them", asyn
   const files = { ".gitignore": "*.pem\nout\n", "a/main.py": "", "a/key.pem": "", "a/.env": "", "a/out/x": "" };
   const directory = join(await repositoryOf(files), "a");
   await symlink("key.pem", join(directory, "inside"));
-  await symlink("../.gitignore", join(directory, "outside"));
-  expect(await privateFilesWarning(directory, { followsOuterLinks: true })).toMatch(
-    /: \.env, inside, key\.pem, out\/, outside$/,
+  expect(await privateFilesWarning(directory, { paths: [".env", "inside", "key.pem", "main.py", "out/x"] })).toMatch(
+    /: \.env, inside, key\.pem, out\/$/,
   );
   expect(await privateFilesWarning(directory, { paths: ["main.py", "out/x"] })).toMatch(/: out\/$/);
   expect(await privateFilesWarning(directory, { paths: ["main.py"] })).toBeUndefined();
@@ -25,11 +24,13 @@ test("a warning names ignored files, files for secrets, and links to them", asyn
 
 test("an ignored directory that the user has chosen causes no warning", async () => {
   const repository = await repositoryOf({ ".gitignore": "data\n", "data/a.csv": "" });
-  expect(await privateFilesWarning(join(repository, "data"))).toBeUndefined();
+  expect(await privateFilesWarning(join(repository, "data"), { paths: ["a.csv"] })).toBeUndefined();
 });
 
 test("a key is named before many files of data", async () => {
   const data = Object.fromEntries(Array.from({ length: 30 }, (_, n) => [`${n}.csv`, ""]));
   const directory = await folderOf({ ".gitignore": "*.csv\n*.pem\n", ...data, "z.pem": "" });
-  expect(await privateFilesWarning(directory)).toMatch(/: z\.pem, 0\.csv, .*, and 21 more$/);
+  expect(await privateFilesWarning(directory, { paths: [...Object.keys(data), "z.pem"] })).toMatch(
+    /: z\.pem, 0\.csv, .*, and 21 more$/,
+  );
 });

@@ -53,6 +53,21 @@ export const sessionScenarios: Scenarios = {
     expect(await shell("cat repository/.git/config")).toBe("theirs\n");
   },
 
+  async "an upload has the files that Git tracks or would add, without untracked secrets"({ open, directory, shell }) {
+    const session = await open();
+    await shell(`git init -q in; cd in; echo '*.csv' > .gitignore; touch .env .env.test new tracked.csv ignored.csv
+      git add -f .env.test tracked.csv; ln -s .env link`);
+    const { skipped } = await session.uploadFolder(`${directory}/in`, "project");
+    expect(skipped).toEqual([
+      { path: `${directory}/in/.env`, reason: "may contain secrets" },
+      { path: `${directory}/in/.git`, reason: "Git data" },
+      { path: `${directory}/in/ignored.csv`, reason: "ignored by Git" },
+      { path: `${directory}/in/link`, reason: "links to an ignored file" },
+    ]);
+    await session.downloadFolder("project", `${directory}/out`);
+    expect(await shell("LC_ALL=C ls -A out | xargs")).toBe(".env.test .gitignore new tracked.csv\n");
+  },
+
   async "a folder is uploaded and downloaded, and no link leads out of it"({ open, directory, shell }) {
     const session = await open();
     await shell(`mkdir -p in/bin in/empty out outside; echo tool > in/bin/tool; chmod 755 in/bin/tool; echo secret > outside/key

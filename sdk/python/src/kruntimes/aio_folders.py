@@ -27,7 +27,6 @@ from .folders import (
     walk,
 )
 from .models import FolderResult
-from .private_files import warn_about_private_files
 
 MAX_TRANSFERS = 16
 """Overlapping the transfers hides the round trips, which dominate the time for small files."""
@@ -41,13 +40,12 @@ class AsyncFolderMethods(AsyncFileMethods):
         *,
         max_bytes: int = DEFAULT_MAX_BYTES,
     ) -> FolderResult:
-        """Copies the contents of a folder on this machine into a directory of the session. Links that leave the folder
-        are skipped.
+        """Copies the contents of a folder on this machine into a directory of the session. It skips `.git`, links that
+        leave the folder, and the untracked files that Git ignores or that may contain secrets, such as `.env`.
 
         Raises `OperationFailedError` with the reason `FileFailed` if some entries could not be copied, and `ValueError`
         after `max_bytes`, which is 10 GiB by default.
         """
-        await to_thread(warn_about_private_files, local_path)
         async with _AsyncFolderCopy(self, max_bytes) as copy:
             await copy.upload(Path(local_path), os.fspath(path))
         return copy.report.result()

@@ -40,7 +40,7 @@ def read_code(
     path = Path(source)
     if path.is_dir():
         folder = pack_folder(os.fspath(path))
-        warn_about_left_out(os.fspath(path), folder)
+        warn_about_left_out(os.fspath(path), folder.left_out)
         modules = [module] if module else [*DEFAULT_MODULES, *_django_module(folder.files)]
         found, detected = _handler_file(path, folder.files, modules)
         return Code(runtime or detected, f"{found}.{function}", folder)

@@ -14,7 +14,9 @@ from pathlib import Path
 from typing import BinaryIO
 
 from .errors import OperationFailedError
+from .file_selection import find_left_out
 from .models import FolderResult, SkippedEntry
+from .source import warn_about_left_out
 
 DEFAULT_MAX_BYTES = 10 * 1024**3
 MAX_ENTRIES = 1_000_000
@@ -88,8 +90,16 @@ def remote_join(directory: str, name: str) -> str:
     return name if prefix == "." and name != "~" else f"{prefix}/{name}"
 
 
-def walk(local: Path, remote: str, report: FolderReport, ancestors: tuple[Path, ...] = ()) -> Generator[LocalEntry, None, None]:
-    """Yields what to upload, each directory before its entries. `ancestors` has the real paths of the parent directories."""
+def walk(local: Path, remote: str, report: FolderReport) -> Generator[LocalEntry, None, None]:
+    """Yields what to upload, each directory before its entries."""
+    root = local.resolve()
+    left_out = find_left_out(root)
+    warn_about_left_out(str(local), left_out)
+    yield from _walk(local, remote, report, {root / path: reason for path, reason in left_out}, ())
+
+
+def _walk(local: Path, remote: str, report: FolderReport, reasons: dict[Path, str], ancestors: tuple[Path, ...]) -> Generator[LocalEntry, None, None]:
+    """`reasons` has the real paths of the entries to leave out, and `ancestors` the real paths of the parent directories."""
     ancestors = (*ancestors, local.resolve())
     names = sorted(os.listdir(local), key=os.fsencode)
     yield LocalEntry(local, remote, is_directory=True)
@@ -97,10 +107,10 @@ def walk(local: Path, remote: str, report: FolderReport, ancestors: tuple[Path, 
         report.count(entries=1)
         path, target = local / name, remote_join(remote, name)
         try:
-            if reason := _reason_to_skip(path, ancestors):
+            if reason := reasons.get(ancestors[-1] / name) or _reason_to_skip(path, ancestors):
                 report.skip(path, reason)
             elif path.is_dir():
-                yield from walk(path, target, report, ancestors)
+                yield from _walk(path, target, report, reasons, ancestors)
             else:
                 yield LocalEntry(path, target, is_directory=False)
         except OSError as error:

@@ -8,7 +8,13 @@ import shutil
 import subprocess
 import tempfile
 import unicodedata
+from collections.abc import Callable
 from pathlib import Path
+from typing import TypeVar
+
+from .folder_error import SourceFolderError
+
+T = TypeVar("T")
 
 # In a Git hook, these variables would select another repository, or change the meaning of a path.
 _HOOK_VARIABLES = re.compile(r"GIT_(DIR|WORK_TREE|COMMON_DIR|INDEX_FILE|OBJECT_DIRECTORY|\w+_PATHSPECS)")
@@ -17,10 +23,27 @@ _HOOK_VARIABLES = re.compile(r"GIT_(DIR|WORK_TREE|COMMON_DIR|INDEX_FILE|OBJECT_D
 class GitFiles:
     """The files that Git tracks or would add. Paths are relative to the listed directory, with `/` as the separator."""
 
-    def __init__(self, paths: list[str], ignores_case: bool) -> None:
+    def __init__(self, listed: str, ignores_case: bool) -> None:
+        """`listed` is the output of `git ls-files -z -t --stage`."""
+        self.optional: list[str] = []
+        """The tracked entries that a checkout can lack: submodules, and the files outside a sparse checkout."""
         self._ignores_case = ignores_case
-        self._entries = {self._key(path.removesuffix("/")) for path in paths}
-        self._directories = {entry[: slash.start()] for entry in self._entries for slash in re.finditer("/", entry)}
+        self._entries: set[str] = set()
+        self._directories: set[str] = set()
+        self._tracked: set[str] = set()
+        for tag, mode, path in re.findall(r"(?:\? |(\w) (\d+) \w+ \d\t)([^\0]*?)/?\0", listed):
+            key = self._key(path)
+            parents = [key[: slash.start()] for slash in re.finditer("/", key)]
+            self._entries.add(key)
+            self._directories.update(parents)
+            if tag:
+                self._tracked.update([key, *parents])
+            if tag == "S" or mode == "160000":
+                self.optional.append(path)
+
+    def tracks(self, path: str) -> bool:
+        """The result is also true for a directory that contains a tracked file."""
+        return self._key(path) in self._tracked
 
     def has(self, path: str) -> bool:
         return self._key(path) in self._entries or self.has_files_in(path)
@@ -34,29 +57,61 @@ class GitFiles:
         return unicodedata.normalize("NFC", path.lower() if self._ignores_case else path)
 
 
-def list_git_files(repository: Path, directory: Path) -> GitFiles | None:
-    """Returns None if Git is not installed, or if it ignores the directory itself. Raises `subprocess.CalledProcessError`."""
+def list_git_files(repository: Path, directory: Path) -> GitFiles:
+    """`repository` is the directory that contains `.git`. Raises `SourceFolderError` if Git fails."""
+    args = ["ls-files", "-z", "-t", "--stage", "--cached", "--others", "--exclude-standard"]
+    listed = _ask_git(repository, lambda options: _git(directory, *options, *args))
+    return GitFiles(os.fsdecode(listed), os.path.exists(repository / ".GIT"))
+
+
+def is_ignored_folder(repository: Path, directory: Path) -> bool:
+    """Raises `SourceFolderError` if Git fails."""
+
+    def ask(options: list[str]) -> bool:
+        try:
+            _git(repository, *options, "check-ignore", "--quiet", "--no-index", f"./{directory.relative_to(repository).as_posix()}")
+            return True
+        except subprocess.CalledProcessError as error:
+            if error.returncode == 1:
+                return False
+            raise
+
+    return directory != repository and _ask_git(repository, ask)
+
+
+def _ask_git(repository: Path, ask: Callable[[list[str]], T]) -> T:
+    """`ask` passes the options to Git."""
     try:
-        return _list(repository, directory)
+        return ask([])
     except FileNotFoundError:
-        return None
-    except subprocess.CalledProcessError:
-        pass
-    # Git does not open a repository that is damaged or belongs to another user, which is common in containers. An empty
-    # repository applies the same ignore files, without reading the untrusted configuration.
+        problem = "Git is not installed; install it"
+    except subprocess.CalledProcessError as error:
+        problem = error.stderr.decode(errors="replace").strip()
+    try:
+        return _ask_scratch_repository(repository, ask)
+    except (OSError, subprocess.CalledProcessError):
+        advice = "To upload the folder without Git, copy it out of the repository, without .git"
+        raise SourceFolderError(f"could not ask Git which files of the repository {repository} to upload: {problem}\n{advice}") from None
+
+
+def _ask_scratch_repository(repository: Path, ask: Callable[[list[str]], T]) -> T:
+    """Git does not open a repository that belongs to another user, which is common in containers, because its configuration can start
+    programs. An empty repository gets only the list of tracked files and the ignore rules.
+    """
+    # In a submodule or a linked worktree, `.git` is a file that names the directory. See gitrepository-layout(5).
+    own = repository / (_read(repository / ".git").removeprefix("gitdir: ") or ".git")
+    exclude_file = own / _read(own / "commondir") / "info" / "exclude"
     with tempfile.TemporaryDirectory(prefix="kruntimes-ignore-") as scratch:
         _git(Path(scratch), "init", "--quiet", "--template=")
-        exclude_file = _common_directory(repository) / "info" / "exclude"
+        copy = Path(scratch, ".git")
+        # This fails if the repository's data is missing, so that tracked files never count as untracked.
+        for name in os.listdir(own):
+            if name == "index" or name.startswith("sharedindex."):
+                shutil.copyfile(own / name, copy / name)
         if os.path.exists(exclude_file):
-            Path(scratch, ".git", "info").mkdir(exist_ok=True)
-            shutil.copyfile(exclude_file, Path(scratch, ".git", "info", "exclude"))
-        return _list(repository, directory, f"--git-dir={Path(scratch, '.git')}", f"--work-tree={repository}")
-
-
-def _common_directory(repository: Path) -> Path:
-    """In a submodule or a linked worktree, `.git` is a file that names the directory. See gitrepository-layout(5)."""
-    git_directory = repository / (_read(repository / ".git").removeprefix("gitdir: ") or ".git")
-    return git_directory / _read(git_directory / "commondir")
+            (copy / "info").mkdir(exist_ok=True)
+            shutil.copyfile(exclude_file, copy / "info" / "exclude")
+        return ask([f"--git-dir={copy}", f"--work-tree={repository}"])
 
 
 def _read(file: Path) -> str:
@@ -64,19 +119,6 @@ def _read(file: Path) -> str:
         return os.fsdecode(file.read_bytes()).rstrip()
     except OSError:
         return ""
-
-
-def _list(repository: Path, directory: Path, *options: str) -> GitFiles | None:
-    if directory != repository:
-        try:
-            _git(repository, *options, "check-ignore", "--quiet", "--no-index", f"./{directory.relative_to(repository).as_posix()}")
-            return None
-        except subprocess.CalledProcessError as error:
-            is_not_ignored = error.returncode == 1
-            if not is_not_ignored:
-                raise
-    listed = _git(directory, *options, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
-    return GitFiles(os.fsdecode(listed).split("\0"), os.path.exists(repository / ".GIT"))
 
 
 def _git(directory: Path, *args: str) -> bytes:

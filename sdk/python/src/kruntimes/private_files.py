@@ -1,30 +1,27 @@
-"""Names the files of an explicit copy that a source would leave out, like sdk/typescript/source/private-files.ts."""
+"""Names the input files of a Batch that a source would leave out, like sdk/typescript/source/private-files.ts."""
 
 from __future__ import annotations
 
 import logging
 import os
 import posixpath
-import re
-import subprocess
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from pathlib import Path
 
-from .ignored_files import IgnoredFiles
-from .source import SECRET_NAME
+from .file_selection import find_left_out, is_link
+from .folder_error import SourceFolderError
 
 _MAX_NAMED = 10
 
 
-def warn_about_private_files(directory: str | os.PathLike[str], paths: Iterable[str] | None = None) -> None:
-    """`paths` are the files to copy, relative to the directory and with `/` as the separator. By default, all files are copied."""
+def warn_about_private_files(directory: str | os.PathLike[str], paths: Iterable[str]) -> None:
+    """`paths` are the files to copy, relative to the directory and with `/` as the separator."""
     log = logging.getLogger("kruntimes")
     root = Path(os.path.realpath(directory))
-    if not root.is_dir():
-        return  # the copy reports that
     try:
-        found = list(_walk(root, "", IgnoredFiles(root), None if paths is None else _with_parents(paths)))
-    except (OSError, subprocess.CalledProcessError) as error:
+        left_out = find_left_out(root, _with_parents(paths).__contains__)
+        found = [f"{path}/" if (root / path).is_dir() and not is_link(root / path) else path for path, _ in left_out]
+    except (OSError, SourceFolderError) as error:
         log.warning("could not check whether %s has files that Git ignores: %s", directory, error)
         return
     groups: dict[str, list[str]] = {}
@@ -44,24 +41,3 @@ def _with_parents(paths: Iterable[str]) -> set[str]:
             selected.add(path)
             path = posixpath.dirname(path)
     return selected
-
-
-def _walk(root: Path, prefix: str, ignored: IgnoredFiles, selected: set[str] | None) -> Iterator[str]:
-    if not os.access(root / prefix, os.R_OK):
-        return  # the copy reports that
-    for entry in sorted(os.scandir(root / prefix), key=lambda entry: entry.name):
-        path, is_directory = prefix + entry.name, entry.is_dir(follow_symlinks=False)
-        if selected is not None and path not in selected:
-            continue
-        is_private = re.fullmatch(SECRET_NAME, entry.name) or ignored.reason(path, path, is_directory)
-        if is_private or (entry.is_symlink() and _leads_to_private_file(root, path, ignored)):
-            yield f"{path}/" if is_directory else path
-        elif is_directory:
-            yield from _walk(root, f"{path}/", ignored, selected)
-
-
-def _leads_to_private_file(root: Path, link: str, ignored: IgnoredFiles) -> bool:
-    target = Path(os.path.realpath(root / link))
-    if not os.path.exists(target) or not target.is_relative_to(root):
-        return False
-    return bool(re.fullmatch(SECRET_NAME, target.name)) or ignored.covers_target(target.relative_to(root).as_posix(), target.is_dir())

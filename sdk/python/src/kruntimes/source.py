@@ -11,7 +11,6 @@ import math
 import os
 import re
 import stat
-import subprocess
 import sys
 import tarfile
 from collections.abc import Awaitable, Callable, Generator, Iterator
@@ -20,7 +19,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from .compressed_size import min_compressed_bytes
-from .ignored_files import IgnoredFiles
+from .file_selection import FileSelection, is_link
+from .file_selection import LeftOut as LeftOut
+from .folder_error import SourceFolderError as SourceFolderError
 
 _MIB = 1024 * 1024
 _MAX_INLINE_BYTES = 192 * 1024
@@ -30,30 +31,14 @@ _MAX_ENTRIES = 20_000
 _MAX_BYTES = 256 * _MIB
 _MAX_DEPTH = 100
 _MAX_REWINDS = 3
-_JUNCTION_TAG = 0xA0000003
 
-_TRIM_ADVICE = "list the files that the program does not need in .gitignore"
-SECRET_NAME = r"\.(envrc|(env|secrets)(\..*)?)"
-_NEVER_INCLUDED = {
-    r"\.git": "Git data",
+_TRIM_ADVICE = "list the files that the program does not need in .gitignore and untrack them"
+_GENERATED_NAMES = {
     r"node_modules": "installed packages",
     r"__pycache__|\.(mypy|pytest|ruff)_cache|\.tox|\.nox|\.ipynb_checkpoints": "Python cache",
-    SECRET_NAME: "may contain secrets",
-    r"\.kruntimes": "kruntimes data",
 }
 
 Json = dict[str, Any]
-
-
-class SourceFolderError(ValueError):
-    """A folder cannot be used as a source. The message names the file or the limit, and explains what to do."""
-
-
-class LeftOut(NamedTuple):
-    """A file or directory that is not part of the source."""
-
-    path: str
-    reason: str
 
 
 @dataclass(frozen=True)
@@ -87,21 +72,19 @@ class _LimitedOutput(io.BytesIO):
 def pack_folder(directory: str | os.PathLike[str]) -> PackedFolder:
     """Packs a folder. An unchanged folder gives the same archive.
 
-    It leaves out what Git ignores, `.git`, `node_modules`, virtual environments, Python caches, and `.env` and `.secrets` files.
+    It includes every file that Git tracks. Of the other files, it leaves out what Git ignores, `.git`, `node_modules`, virtual
+    environments, Python caches, and `.env` and `.secrets` files.
     """
     try:
         return _pack(Path(directory).resolve(strict=True), os.fspath(directory))
-    except subprocess.CalledProcessError as error:
-        message = error.stderr.decode(errors="replace").strip()
-        raise SourceFolderError(f"could not ask Git which files of {os.fspath(directory)} it ignores: {message}") from error
     except OSError as error:
         raise SourceFolderError(f"could not read the folder {os.fspath(directory)}: {error}") from error
 
 
-def warn_about_left_out(directory: str, folder: PackedFolder) -> None:
+def warn_about_left_out(directory: str, left_out: list[LeftOut]) -> None:
     """Logs what was left out, unless no program could miss it."""
     by_reason: dict[str, list[str]] = {}
-    for path, reason in folder.left_out:
+    for path, reason in left_out:
         by_reason.setdefault(reason, []).append(path if re.fullmatch(r"[\w./@+-]+", path) else repr(path))
     if by_reason.keys() <= {"Git data", "Python cache"}:
         return
@@ -121,8 +104,8 @@ def read_artifact(path: str | os.PathLike[str]) -> tuple[bytes, Json]:
             # Data is often listed in .gitignore.
             folder = _pack(file, label, gitignore=False)
         except SourceFolderError as error:
-            raise SourceFolderError(re.sub(r"(, or|;) list [a-z ]+ in \.gitignore$", "", str(error))) from None
-        warn_about_left_out(label, folder)
+            raise SourceFolderError(re.sub(r"(, or|;) list [a-z ]+ in \.gitignore and untrack (it|them)$", "", str(error))) from None
+        warn_about_left_out(label, folder.left_out)
         return folder.archive, {"name": name, "type": "Directory"}
     if not stat.S_ISREG(info.st_mode):
         raise SourceFolderError(f"{label} is not a regular file or a folder")
@@ -176,7 +159,9 @@ def upload_steps(archive: bytes | bytearray) -> Generator[Json, Json, Json]:
 
 def _pack(root: Path, label: str, gitignore: bool = True) -> PackedFolder:
     left_out: list[LeftOut] = []
-    files = _list_files(root, label, IgnoredFiles(root) if gitignore else None, left_out)
+    selection = FileSelection(root, gitignore, _generated_reason)
+    files = _list_files(root, label, selection, left_out)
+    left_out += selection.not_checked_out()
     if not files:
         raise SourceFolderError(f"{label} has no files to include")
     too_large = _too_large(label, files)
@@ -201,10 +186,10 @@ def _too_large(label: str, files: list[_SourceFile]) -> SourceFolderError:
     return SourceFolderError(f"{label} exceeds the limit of {_MAX_UPLOAD_BYTES // _MIB} MiB compressed; its largest files are {sizes}; {_TRIM_ADVICE}")
 
 
-def _list_files(root: Path, label: str, ignored: IgnoredFiles | None, left_out: list[LeftOut]) -> list[_SourceFile]:
+def _list_files(root: Path, label: str, selection: FileSelection, left_out: list[LeftOut]) -> list[_SourceFile]:
     files: list[_SourceFile] = []
     total = 0
-    for count, (path, file) in enumerate(_walk([root], "", ignored, left_out), 1):
+    for count, (path, file) in enumerate(_walk([root], "", selection, left_out), 1):
         if count > _MAX_ENTRIES:
             raise SourceFolderError(f"{label} has more than {_MAX_ENTRIES} files and directories; {_TRIM_ADVICE}")
         info = file.stat()
@@ -219,31 +204,24 @@ def _list_files(root: Path, label: str, ignored: IgnoredFiles | None, left_out: 
     return files
 
 
-def _walk(parents: list[Path], prefix: str, ignored: IgnoredFiles | None, left_out: list[LeftOut]) -> Iterator[tuple[str, Path]]:
+def _walk(parents: list[Path], prefix: str, selection: FileSelection, left_out: list[LeftOut]) -> Iterator[tuple[str, Path]]:
     """Yields the entries of the last directory in `parents` in a fixed order, and follows links that stay inside the first."""
     root = parents[0]
     for name in sorted(os.listdir(parents[-1]), key=os.fsencode):
         path, file = prefix + name, parents[-1] / name
-        is_link = _is_link(file)
-        reason = _exclusion_reason(file)
-        if reason is None and ignored is not None:
-            reason = ignored.reason(path, file.relative_to(root).as_posix(), not is_link and file.is_dir())
-        if reason is not None:
+        if reason := selection.reason(file.relative_to(root).as_posix()):
             left_out.append(LeftOut(path, reason))
             continue
         if re.search("[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff\ufffd]", name):
             raise _invalid(path, "has a name that is not printable UTF-8")
-        real = _follow(root, file, path) if is_link else file
-        if is_link and ignored is not None and ignored.covers_target(real.relative_to(root).as_posix(), real.is_dir()):
-            left_out.append(LeftOut(path, "links to an ignored file"))
-            continue
+        real = _follow(root, file, path) if is_link(file) else file
         yield path, real
         if real.is_dir():
             if real in parents:
                 raise _invalid(path, "is a symbolic link to a directory that contains it")
             if len(parents) >= _MAX_DEPTH:
                 raise _invalid(path, f"is more than {_MAX_DEPTH - 1} levels deep")
-            yield from _walk([*parents, real], f"{path}/", ignored, left_out)
+            yield from _walk([*parents, real], f"{path}/", selection, left_out)
 
 
 def _is_executable(file: Path, info: os.stat_result, platform: str = sys.platform) -> bool:
@@ -254,28 +232,21 @@ def _is_executable(file: Path, info: os.stat_result, platform: str = sys.platfor
         return content.read(4).startswith((b"#!", b"\x7fELF"))
 
 
-def _is_link(file: Path) -> bool:
-    """A junction on Windows is not a symbolic link, but it can also lead out of the folder."""
-    return file.is_symlink() or getattr(file.lstat(), "st_reparse_tag", 0) == _JUNCTION_TAG
-
-
 def _invalid(path: str, problem: str) -> SourceFolderError:
-    return SourceFolderError(f"{path!r} {problem}; remove it, or list it in .gitignore")
+    return SourceFolderError(f"{path!r} {problem}; remove it, or list it in .gitignore and untrack it")
 
 
 def _follow(root: Path, link: Path, path: str) -> Path:
-    """Returns a link's target. A link must not bring in a file that would otherwise stay on this machine."""
+    """Returns a link's target."""
     if not link.exists():
         raise _invalid(path, "is a symbolic link whose target does not exist")
     real = link.resolve()
     if not real.is_relative_to(root):
         raise _invalid(path, f"is a symbolic link to {real}, which is outside the folder")
-    if any(root in at.parents and _exclusion_reason(at) for at in [real, *real.parents]):
-        raise _invalid(path, f"is a symbolic link to {real.relative_to(root)}, which is never included")
     return real
 
 
-def _exclusion_reason(file: Path) -> str | None:
+def _generated_reason(file: Path) -> str | None:
     if os.path.lexists(file / "pyvenv.cfg") or os.path.lexists(file / "conda-meta" / "history"):
         return "virtual environment"
-    return next((reason for pattern, reason in _NEVER_INCLUDED.items() if re.fullmatch(pattern, file.name)), None)
+    return next((reason for pattern, reason in _GENERATED_NAMES.items() if re.fullmatch(pattern, file.name)), None)

@@ -28,7 +28,6 @@ from .folders import (
     walk,
 )
 from .models import FolderResult
-from .private_files import warn_about_private_files
 
 MAX_TRANSFERS = 16
 """Overlapping the transfers hides the round trips, which dominate the time for small files."""
@@ -42,13 +41,12 @@ class FolderMethods(FileMethods):
         *,
         max_bytes: int = DEFAULT_MAX_BYTES,
     ) -> FolderResult:
-        """Copies the contents of a folder on this machine into a directory of the session. Links that leave the folder
-        are skipped.
+        """Copies the contents of a folder on this machine into a directory of the session. It skips `.git`, links that
+        leave the folder, and the untracked files that Git ignores or that may contain secrets, such as `.env`.
 
         Raises `OperationFailedError` with the reason `FileFailed` if some entries could not be copied, and `ValueError`
         after `max_bytes`, which is 10 GiB by default.
         """
-        to_thread(warn_about_private_files, local_path)
         with _FolderCopy(self, max_bytes) as copy:
             copy.upload(Path(local_path), os.fspath(path))
         return copy.report.result()

@@ -33,7 +33,7 @@ def upload_sources(
     `StatusError` with the code 409 if the Runtimes do not share an artifact store.
     """
     for path, folder in folders.items():
-        warn_about_left_out(path, folder)
+        warn_about_left_out(path, folder.left_out)
     results = []
     for each in objects:
         directory = _directory_of(each, file)
