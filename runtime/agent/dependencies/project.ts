@@ -25,14 +25,16 @@ const maxSettingsBytes = 8 * 2 ** 20;
 /** A requirements file can have any name, and so can a large data file. */
 const possibleRequirements = /\.(txt|in|pip)$|(^|\/)(requirements|constraints)[^/]*(\/|$)/;
 const maxRequirementsBytes = 2 ** 20;
-/** For each of the two kinds of files. */
+/** These files are often large, and must not displace the settings. */
+export const npmLock = /(^|\/)(package-lock|npm-shrinkwrap)\.json$/;
+/** For each kind of file. */
 const maxTotalBytes = 16 * 2 ** 20;
 const maxPathsBytes = 16 * 2 ** 20;
 
 export class ProjectReader {
   readonly project = { hashes: new Map<string, string>(), links: new Set<string>(), texts: new Map<string, string>() };
   readonly #limits: TreeLimits;
-  readonly #total = { bytes: 0, paths: 0, settings: 0, requirements: 0 };
+  readonly #total = { bytes: 0, paths: 0, settings: 0, requirements: 0, locks: 0 };
 
   constructor(limits: TreeLimits) {
     this.#limits = limits;
@@ -66,11 +68,11 @@ export class ProjectReader {
   }
 
   #keepsText({ path, sizeBytes }: ProjectEntry): boolean {
-    const isSettings = settingsFile.test(path);
+    const isSettings = settingsFile.test(path) || npmLock.test(path);
     if (!isSettings && !possibleRequirements.test(path)) return false;
 
     const isMain = isSettings || /(^|\/)requirements\.txt$/.test(path);
-    const kind = isMain ? "settings" : "requirements";
+    const kind = npmLock.test(path) ? "locks" : isMain ? "settings" : "requirements";
     if (sizeBytes > (isMain ? maxSettingsBytes : maxRequirementsBytes)) return false;
     // Thousands of files in folders must not displace the few files at the top.
     if (this.#total[kind] + sizeBytes > maxTotalBytes && (path.includes("/") || !isMain)) return false;

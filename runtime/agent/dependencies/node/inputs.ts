@@ -1,8 +1,10 @@
 /** Selects the files that the installer of a Node.js project can see. */
-import { propertiesOf } from "#util/json.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { sha256 } from "#util/hash.ts";
+import { isObject, propertiesOf } from "#util/json.ts";
 import { at } from "../documents.ts";
 import { InstallFailedError } from "../errors.ts";
-import { hashesBelow, type Project, textOf } from "../project.ts";
+import { hashesBelow, npmLock, type Project, textOf } from "../project.ts";
 import type { InstallerFiles } from "../source.ts";
 import {
   commandFilesOf,
@@ -41,7 +43,9 @@ export interface Inputs {
   /** The files that the commands of local packages start. */
   readonly commandFiles: readonly string[];
   readonly files: InstallerFiles;
-  /** The same with the whole source. */
+  /** Identifies {@link files}, apart from the version number of the project. */
+  readonly filesKey: string;
+  /** The files with the whole source. */
   readonly allFiles: InstallerFiles;
   /** Why the installer needs the whole source, if it does. */
   readonly needsSource: string | undefined;
@@ -105,13 +109,29 @@ export function inputsOf(
     .map((one) => [inFolder(one.folder, "package.json"), installerManifest(one)] as const)
     .filter(([path]) => project.hashes.has(path));
   const files = (wanted: readonly string[]) => installerFiles(project, wanted, manifests, commandFiles);
+  const visible = files([...paths]);
   return {
     built: [...built.values()],
     commandFiles,
-    files: files([...paths]),
+    files: visible,
+    filesKey: keyWithoutVersion(project, root, visible),
     allFiles: files(["."]),
     needsSource: reasons[0],
   };
+}
+
+/** `npm version` changes package.json and npm's lock file, but no package. */
+function keyWithoutVersion({ texts }: Project, { folder }: LocalPackage, { copied, written }: InstallerFiles): string {
+  function withoutVersion(text: string | undefined): unknown {
+    const document = tryOrUndefined(() => JSON.parse(text ?? ""));
+    for (const one of [document, at(document, "packages", "")])
+      if (isObject(one)) Reflect.deleteProperty(one, "version");
+    return document;
+  }
+
+  const manifest = inFolder(folder, "package.json");
+  const files = copied.map(([path, hash]) => [path, (npmLock.test(path) && withoutVersion(texts.get(path))) || hash]);
+  return sha256(JSON.stringify([files, { ...written, [manifest]: withoutVersion(written[manifest]) }]));
 }
 
 function installerFiles(

@@ -51,7 +51,7 @@ function install({ context, plan, toolchain }: NodeProject, selection: Selection
   const settings = { node, platform, version, args, root, isFunction, ...layout };
   const request = {
     description: plan.description,
-    inputs: ["node", format, settings, sha256(JSON.stringify(staged))],
+    inputs: ["node", format, settings, staged === plan.files ? plan.filesKey : sha256(JSON.stringify(staged))],
     tool,
   };
 

@@ -28,6 +28,16 @@ test.each<[Files, string[], string]>([
   expect(visible(plan(files, { settings }))).toContain(path);
 });
 
+test("a new version number keeps the key of the installation, unlike a new version of a dependency", () => {
+  function keyOf(version: string, locked: string): string {
+    const lock = { version, packages: { "": { version }, "node_modules/a": { version: locked } } };
+    return plan({ "package.json": { ...manifest, version }, "package-lock.json": lock }).filesKey;
+  }
+
+  expect(keyOf("2.0.0", "1.0.0")).toBe(keyOf("1.0.0", "1.0.0"));
+  expect(keyOf("1.0.0", "1.0.1")).not.toBe(keyOf("1.0.0", "1.0.0"));
+});
+
 test("a module that NODE_OPTIONS loads can import any file of the source", () => {
   expect(plan({}, { settings: ["--require ./preload.cjs"] }).needsSource).toContain("NODE_OPTIONS");
 });
