@@ -41,3 +41,26 @@ test("a job saves its caches under the keys that it started with, and only if it
   const { status } = await cluster.until(workflowRuns, "ci", (run) => hasEnded(run.status?.phase), timeout);
   expect(status?.phase, status?.message).toBe("Succeeded");
 });
+
+test("a trial reads the caches of regular runs, and only trials read its caches", { timeout }, async () => {
+  const cluster = await TestCluster.start({ storage: "sqlite" });
+  onTestFinished(() => cluster.stop());
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime());
+
+  /** Returns the name of the run that has filled the cache. */
+  async function fillerOf(key: string, name: string, trial?: object): Promise<string | undefined> {
+    const cache = { uses: "actions/cache@v4", with: { path: "filler", key } };
+    const fill = { run: `test -e filler || echo ${name} > filler; echo "name=$(cat filler)" >> "$KRUNTIME_OUTPUTS"` };
+    const spec = { jobs: { a: { "runs-on": "bash", steps: [cache, fill] } }, ...(trial && { trial }) };
+    await cluster.create(workflowRuns, { metadata: { name, namespace }, spec });
+    const { status } = await cluster.until(workflowRuns, name, (run) => hasEnded(run.status?.phase), timeout);
+    return status?.jobs?.a?.steps?.[1]?.outputs?.name;
+  }
+
+  expect(await fillerOf("one", "draft", {})).toBe("draft");
+  expect(await fillerOf("one", "second-draft", {})).toBe("draft");
+  expect(await fillerOf("one", "nightly")).toBe("nightly");
+  expect(await fillerOf("two", "weekly")).toBe("weekly");
+  expect(await fillerOf("two", "third-draft", {})).toBe("weekly");
+});

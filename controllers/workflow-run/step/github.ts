@@ -5,6 +5,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { gitSourceArtifact } from "#api/sources/git.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { artifactsOf, stageArtifacts } from "#workflows/github/plan/artifacts.ts";
@@ -47,7 +48,11 @@ function runnerRunSpec(context: StepContext, work: GithubWork | BuiltInWork, run
       startsServices(context, work) && hasServiceContainers(context, runtimeName) ? withServicesInPod(plain) : plain;
     const owner = { name: runtimeName, spec: runtime.spec };
     const artifacts = call.downloads && stageArtifacts(availableArtifacts(context), call.downloads.query, owner);
-    return artifacts?.ok === false ? artifacts : { ok: true, spec: runnerSpec(call, { ...inputs, artifacts }) };
+    if (artifacts?.ok === false) return artifacts;
+    return {
+      ok: true,
+      spec: runnerSpec(call, { ...inputs, artifacts, isTrial: isTrial(context.root ?? context.run) }),
+    };
   } catch (error) {
     return { ok: false, reason: "ExpressionFailed", message: `step "${step.name}": ${errorMessage(error)}` };
   }

@@ -25,6 +25,12 @@ export function cacheScopes(
   return [...new Set(refs.map((ref) => clip(`${repositoryUrl(github, remote)} ${ref}`, 1024)))];
 }
 
+/** A trial reads the caches of regular runs, but writes to a scope that only trials read. */
+export const trialScopes = (regular: readonly string[]): string[] => [
+  clip(`trials of ${regular[0]}`, 1024),
+  ...regular,
+];
+
 /** Any action that is not built in can be a composite action. The last step runs leftover post scripts. */
 function mayUseCache(task: StepRequest["task"]): boolean {
   if (!("step" in task)) return task.phase === "complete";

@@ -3,7 +3,7 @@ import { workflowSecrets } from "#api/labels.ts";
 import type { StepRunSpec } from "../../children/run.ts";
 import type { AvailableArtifact } from "../../step-runner/protocol.ts";
 import { launch } from "../runner/launch.ts";
-import { cacheScopes } from "./cache-scopes.ts";
+import { cacheScopes, trialScopes } from "./cache-scopes.ts";
 import type { RunnerCall } from "./request.ts";
 
 export interface RunnerInputs {
@@ -14,6 +14,8 @@ export interface RunnerInputs {
   readonly artifacts?:
     | { readonly available: readonly AvailableArtifact[]; readonly inputs: RunArtifactInput[] }
     | undefined;
+  /** Whether the step belongs to a trial. */
+  readonly isTrial?: boolean;
 }
 
 /**
@@ -23,9 +25,10 @@ export interface RunnerInputs {
  */
 export function runnerSpec(
   { request, timeout }: RunnerCall,
-  { env, ownEnv = [], artifacts }: RunnerInputs,
+  { env, ownEnv = [], artifacts, isTrial }: RunnerInputs,
 ): StepRunSpec {
-  const scopes = cacheScopes(request, env.find(({ name }) => name === "RUNNER_SOURCE")?.value);
+  const regular = cacheScopes(request, env.find(({ name }) => name === "RUNNER_SOURCE")?.value);
+  const scopes = regular && isTrial ? trialScopes(regular) : regular;
   // GitHub steps read each other's outputs from the job's files. Only the outputs of the job must be exact in the
   // status.
   const maskOutputs = !request.native && request.task.phase !== "complete";
