@@ -232,9 +232,14 @@ function withoutContainers(pod: Pod): Pod {
   return { ...pod, spec: { ...spec, containers } };
 }
 
-/** Script, arguments and environment are the bulk of a Run, and controllers read only the arguments of an exec. */
+/**
+ * Script, arguments and environment are the bulk of a Run. Controllers read only the arguments of an exec, and which
+ * ConfigMap values a step needs.
+ */
 function withoutProgram(run: Run): Run {
-  const { source: _source, mode, env: _env, ...spec } = run.spec;
+  const { source: _source, mode, env: variables = [], ...rest } = run.spec;
+  const env = variables.filter(({ valueFrom }) => valueFrom?.configMapKeyRef !== undefined);
+  const spec = { ...rest, ...(env.length > 0 && { env }) };
   const needsMode =
     mode?.session !== undefined || mode?.function !== undefined || run.metadata.labels?.[labels.exec] !== undefined;
   return { ...run, spec: mode !== undefined && needsMode ? { ...spec, mode } : spec };

@@ -1348,6 +1348,32 @@ spec:
                             type: integer
                             format: int64
                             minimum: 1
+                    reads:
+                      description: What the programs have read. The format is internal to kruntimes.
+                      type: object
+                      properties:
+                        source:
+                          description: The files of the source that were opened. If it is not set, any file may have been opened.
+                          type: object
+                          required:
+                            - listing
+                            - opened
+                          properties:
+                            listing:
+                              description: Hash of the sorted paths of the source's files.
+                              type: string
+                              maxLength: 16
+                            opened:
+                              description: Positions of the opened files in that list. A set with many ranges is compressed.
+                              type: string
+                              maxLength: 8192
+                        configMaps:
+                          description: Hashes of the ConfigMap values that were used, by `NAME/KEY`.
+                          type: object
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 16
                 conditions:
                   description: Conditions that describe the current state of the object.
                   type: array

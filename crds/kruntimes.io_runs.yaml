@@ -330,7 +330,7 @@ spec:
                               minLength: 1
                               maxLength: 4096
                         compareInputs:
-                          description: If true, compares the two directories in `artifactInputs`, instead of running a program. The output `count` has the number of files that differ. If there are at most 100, the output `paths` lists them as JSON. The variable `COMPARE_USES` and the output `uses` are internal to runs that reuse results.
+                          description: If true, compares the two directories in `artifactInputs`, instead of running a program. The output `count` has the number of files that differ. If there are at most 100, the output `paths` lists them as JSON. The other outputs and the variable `COMPARE_CONFIG_MAPS`, which makes the directories optional, are internal to runs that reuse results.
                           type: boolean
                         cache:
                           description: Lets the program use the namespace's caches in the Runtime's artifact store. The controller sets this field for the steps of workflows. If the Runtime keeps caches, the program gets the variable `KRUNTIME_CACHE_DIR`.
@@ -1803,6 +1803,32 @@ spec:
                       description: Number of records in the log of a function that was drained. Absent if the agent restarted.
                       type: integer
                       format: int64
+                reads:
+                  description: What the programs have read. The format is internal to kruntimes.
+                  type: object
+                  properties:
+                    source:
+                      description: The files of the source that were opened. If it is not set, any file may have been opened.
+                      type: object
+                      required:
+                        - listing
+                        - opened
+                      properties:
+                        listing:
+                          description: Hash of the sorted paths of the source's files.
+                          type: string
+                          maxLength: 16
+                        opened:
+                          description: Positions of the opened files in that list. A set with many ranges is compressed.
+                          type: string
+                          maxLength: 8192
+                    configMaps:
+                      description: Hashes of the ConfigMap values that were used, by `NAME/KEY`.
+                      type: object
+                      maxProperties: 64
+                      additionalProperties:
+                        type: string
+                        maxLength: 16
                 chunk:
                   description: Items that a chunk of a Batch has finished, and whose results are stored.
                   type: object
@@ -2143,6 +2169,32 @@ spec:
                     copied:
                       description: Confirms that the agent has applied `copy`.
                       type: boolean
+                    reads:
+                      description: What the programs have read. The format is internal to kruntimes.
+                      type: object
+                      properties:
+                        source:
+                          description: The files of the source that were opened. If it is not set, any file may have been opened.
+                          type: object
+                          required:
+                            - listing
+                            - opened
+                          properties:
+                            listing:
+                              description: Hash of the sorted paths of the source's files.
+                              type: string
+                              maxLength: 16
+                            opened:
+                              description: Positions of the opened files in that list. A set with many ranges is compressed.
+                              type: string
+                              maxLength: 8192
+                        configMaps:
+                          description: Hashes of the ConfigMap values that were used, by `NAME/KEY`.
+                          type: object
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 16
                 endpoint:
                   description: Internal endpoint at which kruntimes components reach a function or session. To connect as a user, use krt, an SDK or the API server.
                   type: object

@@ -9,69 +9,58 @@ export const maxListedChanges = 100;
 /** Leaves room below the limit of one output. */
 const maxListBytes = 8000;
 
-/** The variable of the Run that has a {@link UseRequest}. */
-export const useRequestVariable = "COMPARE_USES";
+/** The variable of the Run that lists the ConfigMap values to hash, as `NAME/KEY` words. */
+export const configMapKeysVariable = "COMPARE_CONFIG_MAPS";
 
-/** Leaves room below the limit of one variable. */
-const maxRequestBytes = 100_000;
+const Paths = Type.Array(Type.String({ maxLength: 4096 }), { maxItems: maxListedChanges });
 
-/** Asks which changed files each of several texts uses. */
-const UseRequest = Type.Object({
-  workflow: Type.String(),
-  texts: Type.Record(Type.String(), Type.Array(Type.String()), { maxProperties: 256 }),
+/**
+ * A number is the position of a file in the listing, and means that only its content has changed. A program can notice
+ * the other changes without opening the file. `altered` covers a link, the executable bit, and whether a file is empty.
+ */
+const Edit = Type.Union([
+  Type.Integer({ minimum: 0 }),
+  Type.Literal("added"),
+  Type.Literal("removed"),
+  Type.Literal("altered"),
+]);
+export type Edit = Static<typeof Edit>;
+
+const Edits = Type.Object({
+  /** The hash of the paths of the first directory's regular files. */
+  listing: Type.String(),
+  /** One for each changed path. */
+  edits: Type.Array(Edit, { maxItems: maxListedChanges }),
 });
-export type UseRequest = Static<typeof UseRequest>;
+export type Edits = Static<typeof Edits>;
 
-const Path = Type.String({ maxLength: 4096 });
-const Paths = Type.Array(Path, { maxItems: maxListedChanges });
-/** Positions in the list of changed paths. */
-const Indexes = Type.Array(Type.Integer({ minimum: 0 }), { maxItems: maxListedChanges });
-
-const doubts = ["wholeSource", "computedImport", "computedPath", "otherLanguage", "unread"] as const;
-
-const FileUse = Type.Object({
-  files: Indexes,
-  /** The files that lead from the text to one of its changed files, including that file. */
-  chain: Type.Optional(Paths),
-  /** Why the text may use further files. Without `file`, the cause is in the text. */
-  doubt: Type.Optional(
-    Type.Object({ reason: Type.Union(doubts.map((doubt) => Type.Literal(doubt))), file: Type.Optional(Path) }),
-  ),
-});
-export type FileUse = Static<typeof FileUse>;
-
-/** Why the names in a text may not cover everything that it reads. */
-export type Doubt = (typeof doubts)[number];
-
-const UseReport = Type.Object({
-  uses: Type.Record(Type.String(), FileUse),
-  /** The changed files that define the Workflow. */
-  definitions: Indexes,
-});
-export type UseReport = Static<typeof UseReport>;
-
-/** Returns the outputs for these changed paths. A list that does not fit is omitted, because a part would mislead. */
-export function comparisonOutputs(paths: readonly string[], report?: UseReport): Record<string, string> {
-  const list = paths.length <= maxListedChanges ? jsonWithin(paths, maxListBytes) : undefined;
-  const uses = list && report && jsonWithin(report, maxListBytes);
-  return { count: `${paths.length}`, ...(list && { paths: list }), ...(uses && { uses }) };
-}
+const Hashes = Type.Record(Type.String(), Type.String());
 
 type Outputs = Readonly<Record<string, string>>;
+
+/** Returns the outputs for these changed paths. A list that does not fit is omitted, because a part would mislead. */
+export function comparisonOutputs(paths: readonly string[], edits: Edits, hashes: Outputs): Record<string, string> {
+  const list = paths.length <= maxListedChanges ? jsonWithin(paths) : undefined;
+  const configMaps = Object.keys(hashes).length > 0 && jsonWithin(hashes);
+  return {
+    count: `${paths.length}`,
+    ...(list && { paths: list, edits: JSON.stringify(edits) }),
+    ...(configMaps && { configMaps }),
+  };
+}
 
 /** Returns the changed paths, or undefined if they are not listed. Programs on the Pod can write the outputs too. */
 export const changedPathsIn = ({ paths }: Outputs = {}): string[] | undefined => parse(Paths, paths);
 
-export const useReportIn = ({ uses }: Outputs = {}): UseReport | undefined => parse(UseReport, uses);
+/** An agent of 0.6.0 reports neither edits nor hashes. */
+export const editsIn = ({ edits }: Outputs = {}): Edits | undefined => parse(Edits, edits);
 
-/** Returns undefined if the request is too large. */
-export const formatUseRequest = (request: UseRequest): string | undefined => jsonWithin(request, maxRequestBytes);
+/** Returns the hashes of the ConfigMap values that the Pod could read. */
+export const configMapsIn = ({ configMaps }: Outputs = {}): Outputs | undefined => parse(Hashes, configMaps);
 
-export const parseUseRequest = (text: string | undefined): UseRequest | undefined => parse(UseRequest, text);
-
-function jsonWithin(value: unknown, maxBytes: number): string | undefined {
+function jsonWithin(value: unknown): string | undefined {
   const text = JSON.stringify(value);
-  return new TextEncoder().encode(text).length <= maxBytes ? text : undefined;
+  return new TextEncoder().encode(text).length <= maxListBytes ? text : undefined;
 }
 
 function parse<Schema extends TSchema>(schema: Schema, text = ""): Static<Schema> | undefined {

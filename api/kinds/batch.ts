@@ -22,6 +22,7 @@ import {
   PackedIndexes,
 } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
+import { Reads } from "./reads.ts";
 import { RunSpec, RunStatus } from "./run.ts";
 import { Mode } from "./run-program.ts";
 
@@ -193,6 +194,7 @@ const Ledger = Type.Object(
       ),
     ),
     artifacts: Type.Optional(CombinedArtifacts),
+    reads: Type.Optional(Reads),
   },
   { description: "The controller's exact record of the items. Its format is internal to kruntimes." },
 );

@@ -2,11 +2,13 @@
  * The schemas that a Batch shares with its chunks. A chunk is a Run that executes some items of a Batch, one after
  * another.
  */
+
 import { type Static, Type } from "@sinclair/typebox";
 import { UploadRef } from "../artifacts/upload-api.ts";
 import { maxInlineItemsBytes, maxInputPieces } from "../batches/limits.ts";
 import { AtomicList, Described, Duration, Enum } from "../schema/kind.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
+import { Reads } from "./reads.ts";
 
 /** A set in the format of packed-indexes.ts. The default limit fits any set of one chunk. */
 export const PackedIndexes = (description: string, maxLength = 131_072) =>
@@ -165,6 +167,7 @@ export const ChunkReport = Type.Object(
     listed: Type.Optional(ListedItems),
     artifacts: Type.Optional(CombinedArtifacts),
     copied: Type.Optional(Type.Boolean({ description: "Confirms that the agent has applied `copy`." })),
+    reads: Type.Optional(Reads),
   },
   { description: "Items that a chunk of a Batch has finished, and whose results are stored." },
 );

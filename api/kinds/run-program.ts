@@ -132,7 +132,7 @@ export const Mode = Type.Object(
           compareInputs: Type.Optional(
             Type.Boolean({
               description:
-                "If true, compares the two directories in `artifactInputs`, instead of running a program. The output `count` has the number of files that differ. If there are at most 100, the output `paths` lists them as JSON. The variable `COMPARE_USES` and the output `uses` are internal to runs that reuse results.",
+                "If true, compares the two directories in `artifactInputs`, instead of running a program. The output `count` has the number of files that differ. If there are at most 100, the output `paths` lists them as JSON. The other outputs and the variable `COMPARE_CONFIG_MAPS`, which makes the directories optional, are internal to runs that reuse results.",
             }),
           ),
           cache: Type.Optional(

@@ -27,6 +27,7 @@ import { ChunkReport } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
 import { Limits, RunUsage } from "./limits.ts";
 import { IdentityRequest } from "./program-identity.ts";
+import { Reads } from "./reads.ts";
 import { backoffFields, ExitCodes } from "./retry.ts";
 import { Mode, Source } from "./run-program.ts";
 
@@ -544,6 +545,7 @@ export const RunStatus = Type.Object(
       }),
     ),
     usage: Type.Optional(RunUsage),
+    reads: Type.Optional(Reads),
     chunk: Type.Optional(ChunkReport),
     endpoint: Type.Optional(RunEndpoint),
     snapshot: Type.Optional<typeof ArtifactRef>({

@@ -61,13 +61,16 @@ export const ReuseStatus = Type.Object(
     name: ObjectName("Name of the reused run."),
     uid: Uid("UID of the reused run."),
     attempt: Type.Integer({ description: "Attempt of the reused run.", minimum: 1 }),
-    comparedOn: Type.Optional(ObjectName("Runtime that compares the sources of the two runs, if they can differ.")),
+    comparedOn: Type.Optional(
+      ObjectName("Runtime that compares the sources and ConfigMap values, if they can differ."),
+    ),
     changedFiles: Type.Optional(
       AtomicList(Type.String({ maxLength: 4096 }), {
         description: "Files of the source that were added, edited or removed since the reused run.",
         maxItems: maxListedChanges,
       }),
     ),
+    sameSource: Type.Optional(Type.Boolean({ description: "True if both runs have the same source." })),
     jobs: Type.Optional(
       AtomicList(PlannedJob, {
         description: "Why each job runs or is kept. It is set when the sources have been compared.",
@@ -81,7 +84,7 @@ export const ReuseStatus = Type.Object(
       }),
     ),
     packages: Type.Optional(
-      Type.String({ description: "Set if kept jobs may have run with other package versions.", maxLength: 512 }),
+      Type.String({ description: "Only runs of 0.6.0 and earlier releases have this field.", maxLength: 512 }),
     ),
     confirmed: Type.Optional(
       Type.Boolean({

@@ -23,6 +23,7 @@ import { GithubCaller, WorkflowRunGithub } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
 import { SaveReason, WorkspaceArchive } from "./persistent-workspace.ts";
+import { Reads } from "./reads.ts";
 import { JobIds, JobOrigin, ReuseSpec, ReuseStatus } from "./workflow-reuse.ts";
 import { RunSources } from "./workflow-source.ts";
 
@@ -385,6 +386,7 @@ export const JobStatus = Type.Object({
     }),
   ),
   origin: Type.Optional(JobOrigin),
+  reads: Type.Optional(Reads),
   skippedBy: verifiedUser("skipped the job with a Skip action"),
   noRetry: Type.Optional(
     Type.Boolean({

@@ -1,4 +1,5 @@
 import { withoutUndefined } from "#util/json.ts";
+import { configMapKeysVariable } from "../artifacts/comparison.ts";
 import type { Run } from "../kinds/run.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import { forbidden, invalid, type Rule, required } from "./rule.ts";
@@ -18,10 +19,13 @@ export const runSource: Rule<Run> = ({ spec }) => [
   ...comparisonErrors(spec),
 ];
 
-function comparisonErrors({ source, install, mode, artifactInputs = [] }: Run["spec"]): FieldError[] {
+function comparisonErrors({ source, install, mode, env, artifactInputs = [] }: Run["spec"]): FieldError[] {
   const { compareInputs, ...others } = mode?.task ?? {};
   if (!compareInputs) return [];
-  if (artifactInputs.length !== 2 || artifactInputs.some(({ ref }) => ref.type !== "Directory"))
+
+  const hasOnlyConfigMaps = artifactInputs.length === 0 && env?.some(({ name }) => name === configMapKeysVariable);
+  const hasDirectories = artifactInputs.length === 2 && artifactInputs.every(({ ref }) => ref.type === "Directory");
+  if (!hasDirectories && !hasOnlyConfigMaps)
     return [invalid("spec.artifactInputs", "compareInputs requires two directories", "List exactly two.")];
 
   const taskFields = Object.keys(others).map((field) => `mode.task.${field}`);

@@ -54,5 +54,8 @@ export function originUids({ spec, status }: Pick<WorkflowRun, "spec" | "status"
 export const adoptedCalls = ({ status }: Pick<WorkflowRun, "status">): string[] =>
   Object.values(status?.jobs ?? {}).flatMap(({ origin, workflowRunName }) => (origin && workflowRunName) ?? []);
 
+/** A user who has not deployed a fix would otherwise wait for the same failure. */
+export const describeSameSource = (earlier: string): string => `The source has not changed since ${earlier}.`;
+
 export const describeLostLog = (origin: string): string =>
   `the job ran in WorkflowRun ${origin}, which was deleted with its logs; the job's outputs and artifacts are not affected`;

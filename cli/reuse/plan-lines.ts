@@ -1,7 +1,7 @@
 /** Describes the plan of a run that reuses results. */
 import type { PlannedJob, ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { outdatedJobs } from "#api/workflows/reuse.ts";
+import { describeSameSource, outdatedJobs } from "#api/workflows/reuse.ts";
 import { printable } from "#sdk/text.ts";
 import { listOf } from "#util/list-of.ts";
 import { keptItemCountIn } from "#workflows/reuse/keepable-items.ts";
@@ -74,6 +74,7 @@ function describe(
     ),
     ...(scheduledTime === undefined ? [] : [`Scheduled time: ${scheduledTime} (inherited from ${name})`]),
     ...takenOverLines(reuse, spec),
+    ...(reuse.sameSource ? [describeSameSource(name)] : []),
     ...(listsFiles ? [`Changed files: ${listOf(changedFiles, isBrief ? maxBriefFiles : changedFiles.length)}`] : []),
     ...(isBrief || (jobs.every(({ decision }) => decision === "Run") && outdated.length === 0)
       ? []

@@ -1,9 +1,10 @@
 /** Records in the ledger what the chunks have reported. Recording the same report again changes nothing. */
 
-import { firstSegmentOf } from "#api/batches/children.ts";
-import type { Chunk, Ledger } from "#api/batches/ledger.ts";
+import { completionsOf, firstSegmentOf, listedSpec } from "#api/batches/children.ts";
+import { type Chunk, hasFinishedItems, type Ledger } from "#api/batches/ledger.ts";
 import { unpackIndexes } from "#api/batches/packed-indexes.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
+import { readsField, uniteConfigMaps, uniteSources } from "#api/runs/reads.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import type { ChunkFailure } from "#machines/batch/status.ts";
 import { exponentialDelay } from "#util/backoff.ts";
@@ -20,18 +21,23 @@ export interface Accounted {
   readonly failures: readonly ChunkFailure[];
 }
 
-export function account({ runs, absent, earlier }: ObservedState, before: Ledger, now: number): Accounted {
+export function account({ batch, runs, absent, earlier }: ObservedState, before: Ledger, now: number): Accounted {
   if (earlier?.batch !== undefined) return { ledger: withKeptItems(before, earlier.batch), failures: [] };
   if (earlier !== undefined) return { ledger: before, failures: [lostBatchFailure(earlier)] };
 
   let ledger: Ledger = { ...before, chunks: [] };
   const failures: ChunkFailure[] = [];
+  let hasResults = hasFinishedItems(before, completionsOf(listedSpec(batch)));
   for (const old of before.chunks) {
     const run = runs.get(old.number);
     const { phase, reason = "", message, chunk: report } = run?.status ?? {};
     const absence = absent.get(old.number);
     let chunk = old;
-    if (report !== undefined) [ledger, chunk] = record(ledger, chunk, report);
+    if (report !== undefined) {
+      if (addsResults(chunk, report)) [ledger, hasResults] = [withReads(ledger, report, hasResults), true];
+      [ledger, chunk] = record(ledger, chunk, report);
+    }
+
     if (absence === undefined && !isTerminal(phase)) {
       ledger = { ...ledger, chunks: [...ledger.chunks, chunk] };
       continue;
@@ -49,6 +55,17 @@ export function account({ runs, absent, earlier }: ObservedState, before: Ledger
   }
 
   return { ledger, failures };
+}
+
+function addsResults({ indexes }: Chunk, { copied, succeeded, failed }: ChunkReport): boolean {
+  return copied === true || intersect(indexes, unite(unpackIndexes(succeeded), unpackIndexes(failed))).length > 0;
+}
+
+/** One result without a record, such as a kept result, leaves the whole Batch without a record. */
+function withReads({ reads: before, ...ledger }: Ledger, { reads }: ChunkReport, hasResults: boolean): Ledger {
+  const records = hasResults ? [before, reads] : [reads];
+  const source = uniteSources(records.map((record) => record?.source));
+  return { ...ledger, ...readsField(source, uniteConfigMaps(records.map((record) => record?.configMaps))) };
 }
 
 /** Moves the finished items out of a chunk, and makes the items that it will not start pending again. */
@@ -91,7 +108,7 @@ function backOff(ledger: Ledger, chunk: Chunk, problem: string, now: number): Le
 }
 
 /** Makes the failed items pending again, for the next attempt of the Batch. */
-export function reopen({ pending, failed, segments, chunks, nextChunk, store, listed, kept }: Ledger): Ledger {
+export function reopen({ pending, failed, segments, chunks, nextChunk, store, listed, kept, reads }: Ledger): Ledger {
   return {
     pending: unite(pending, failed),
     failed: [],
@@ -101,5 +118,6 @@ export function reopen({ pending, failed, segments, chunks, nextChunk, store, li
     ...(store !== undefined && { store }),
     ...(listed && { listed }),
     ...(kept && { kept }),
+    ...(reads && { reads }),
   };
 }

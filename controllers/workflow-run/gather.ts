@@ -11,6 +11,7 @@ import { dependsOnStore } from "#api/workspaces/save.ts";
 import { type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isDraining } from "#controllers/pods.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
+import { isChildOf } from "#workflows/children/meta.ts";
 import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { readChangedTemplates, readRevision } from "./actions/changed-templates.ts";
 import { needsTermination } from "./children/follow-ups.ts";
@@ -139,6 +140,11 @@ function cacheLookups({ informers, family }: ControllerState, run: WorkflowRun) 
     waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
     relatives: () => family.relativesOf(run),
     findRun: (name) => informers.runs.get(objectKey(namespace, name)),
+    cachedRun(name) {
+      const found = informers.runs.get(objectKey(namespace, name));
+      return found && isChildOf(found, run) ? found : undefined;
+    },
+    runtimes: () => [...informers.runtimes.values()].filter(({ metadata }) => metadata.namespace === namespace),
     runtimeOf: (name) => informers.runtimes.get(objectKey(namespace, name)),
     earlierRequests: (workspace) =>
       informers.runs.byIndex("requestsIn", `${uid}/${workspace}`)[0]?.spec.resources?.requests,

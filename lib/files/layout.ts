@@ -37,6 +37,8 @@ export interface WorkspaceLayout {
    * Where `sharedTmp` is from a save until the next Run. It cannot stay here, because the path is too long for sockets.
    */
   readonly savedTmp: string;
+  /** Lists the opened files of the source, from a save until its restore. */
+  readonly savedReads: string;
 }
 
 export interface RunLayout {
@@ -109,6 +111,7 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
     tmp,
     sharedTmp: `${tmp}/tmp`,
     savedTmp: `${reserved}/saved-tmp`,
+    savedReads: `${reserved}/saved-reads`,
   };
 }
 

@@ -49,6 +49,7 @@ export interface End extends ChildStart {
   readonly outputs?: Readonly<Record<string, string>>;
   /** The artifacts of the job's Batch or called Workflow. */
   readonly artifacts?: JobFields["artifacts"];
+  readonly reads?: JobFields["reads"];
   readonly continued?: boolean;
   /** Work in the job's child was rejected, stopped or replaced. */
   readonly noRetry?: boolean;
@@ -232,10 +233,16 @@ export function succeed(fields: JobFields, event: End): JobFields {
   return { ...rest, completionTime: timestamp(event.now), ...written(event) };
 }
 
-function written({ outputs = {}, artifacts, noRetry }: End): Pick<JobFields, "outputs" | "artifacts" | "noRetry"> {
+function written({
+  outputs = {},
+  artifacts,
+  reads,
+  noRetry,
+}: End): Pick<JobFields, "outputs" | "artifacts" | "reads" | "noRetry"> {
   return {
     ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }),
     ...(artifacts && { artifacts }),
+    ...(reads && { reads }),
     ...(noRetry && { noRetry }),
   };
 }

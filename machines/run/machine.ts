@@ -2,6 +2,7 @@ import { type SnapshotFrom, setup } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
+import type { Reads } from "#api/kinds/reads.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import { limitReasons } from "#api/runs/limits.ts";
 import { isInstalling, isRetried, type Retry } from "#api/runs/spec.ts";
@@ -45,6 +46,7 @@ export type RunEvent =
       outputs?: Record<string, string>;
       artifactRefs?: ArtifactRef[];
       chunk?: ChunkReport;
+      reads?: Reads;
       usage?: RunUsage;
       endedAt?: number;
       now: number;
@@ -75,6 +77,7 @@ export type RunEvent =
       outputs?: Record<string, string>;
       artifactRefs?: ArtifactRef[];
       usage?: RunUsage;
+      reads?: Reads;
       retry: Retry;
       endedAt?: number;
       now: number;

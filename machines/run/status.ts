@@ -3,6 +3,7 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
+import type { Reads } from "#api/kinds/reads.ts";
 import type { RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { Condition } from "#api/meta.ts";
 import { backoffAfter, type Retry } from "#api/runs/spec.ts";
@@ -26,6 +27,7 @@ interface Results {
   readonly outputs?: Outputs;
   readonly artifactRefs?: ArtifactRef[];
   readonly usage?: RunUsage;
+  readonly reads?: Reads;
 }
 
 /** The times of an attempt's end, in milliseconds since the epoch. */
@@ -200,11 +202,12 @@ export function cancel(fields: RunFields, event: Results & End & { message: stri
   return { ...done, reason: "Cancelled", message, ...written(event) };
 }
 
-function written({ outputs = {}, artifactRefs = [], usage }: Results): Pick<RunFields, keyof Results> {
+function written({ outputs = {}, artifactRefs = [], usage, reads }: Results): Pick<RunFields, keyof Results> {
   return {
     ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }),
     ...(artifactRefs.length > 0 && { artifactRefs }),
     ...(usage && { usage }),
+    ...(reads && { reads }),
   };
 }
 

@@ -20,6 +20,7 @@ import type { StoredInstallations } from "./dependencies/store/stored-installati
 import type { InstallationStore } from "./dependencies/store/types.ts";
 import type { TokenIssuer } from "./identity/token-issuer.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
+import type { SourceReads } from "./reads/source-reads.ts";
 import type { DiskSpace } from "./storage/disk-space.ts";
 import type { Reclaim } from "./storage/reclaimer.ts";
 import type { MachinePython } from "./tasks/machine-python.ts";
@@ -67,6 +68,8 @@ export interface AgentDeps extends KubeDeps {
   readonly directorySize?: (path: string) => Promise<{ readonly bytes: number; readonly entries: number }>;
   /** Absent if the volume has no change times. Every job then keeps its environment. */
   readonly findChanges?: FindChanges;
+  /** Without it, no Run reports which files it has opened. */
+  readonly sourceReads?: SourceReads;
   /** Returns another view of the volume, for a Run that reaches it by a different path. */
   readonly volumeOf?: (run: Run) => Pick<AgentDeps, "files" | "trees" | "git"> | undefined;
   /** Absent when the Runtime has no artifactStore. */

@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { podPaths } from "#api/runtimes/pod-layout.ts";
 import { chooseDisk } from "#files/direct-disk.ts";
+import { inotifyWatcher } from "#files/inotify-watcher.ts";
 import { openSystemFiles, SystemFiles } from "#files/system-files.ts";
 import { systemTrees } from "#files/system-trees.ts";
 import { createClient } from "#kube/client.ts";
@@ -38,6 +39,7 @@ import { listenForWorkers } from "./functions/worker-port.ts";
 import { TokenIssuer } from "./identity/token-issuer.ts";
 import { LogKeeper } from "./logs/log-keeper.ts";
 import { agentRoutes } from "./probes.ts";
+import { SourceReads } from "./reads/source-reads.ts";
 import { reportConfinement } from "./report-confinement.ts";
 import { openServices } from "./services/open-services.ts";
 import { linkSessionRoot } from "./sessions/stable-root.ts";
@@ -127,6 +129,12 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       ...volume(files),
       diskUsage,
       findChanges,
+      sourceReads: new SourceReads(() =>
+        inotifyWatcher(disk).catch((error: unknown) => {
+          logger.warn("cannot observe which files programs open, so every file counts as opened", { error });
+          return undefined;
+        }),
+      ),
       directorySize,
       volumeOf(run) {
         const root = flags.sessionLinks && linkSessionRoot(flags.sessionLinks, files.realRoot, run, logger);

@@ -1,9 +1,9 @@
 /** Compares two directory artifacts, without writing them to disk. */
 
 import { createHash } from "node:crypto";
+import type { Edit, Edits } from "#api/artifacts/comparison.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { canNameFiles, type FileContent, maxProgramBytes } from "#api/sources/used-files/file-types.ts";
-import type { SourceFiles } from "#api/sources/used-files/follow.ts";
+import { listingOf } from "#api/runs/reads.ts";
 import type { TreeLimits } from "#stores/artifact-limits.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { asDamage, readTarGz, type TarEntry } from "#stores/read-tar.ts";
@@ -14,62 +14,50 @@ interface CompareOptions {
   readonly signal: AbortSignal;
 }
 
-interface Comparison {
+interface Comparison extends Edits {
   /**
    * The sorted paths of the files and links that were added, removed or changed. The content and the executable bit
    * count, but modification times and empty directories do not.
    */
   readonly paths: string[];
-  readonly files: SourceFiles;
 }
+
+interface Fingerprint {
+  readonly isFile: boolean;
+  /** What a program can learn without opening the file. */
+  readonly shape: string;
+  readonly content: string;
+}
+
+type Tree = ReadonlyMap<string, Fingerprint>;
 
 export async function compareTrees(
   store: ArtifactStore,
   refs: readonly ArtifactRef[],
   options: CompareOptions,
 ): Promise<Comparison> {
-  const contents = new Contents();
-  const trees = await Promise.all(refs.map((ref) => fingerprints(store, ref, contents, options)));
+  const empty: Tree = new Map();
+  const [before = empty, after = empty] = await Promise.all(refs.map((ref) => fingerprints(store, ref, options)));
+  const files = [...before.keys()].filter((path) => before.get(path)?.isFile).sort();
+  const positions = new Map(files.map((path, position) => [path, position]));
 
-  const paths = [...new Set(trees.flatMap((tree) => [...tree.keys()]))].sort();
-  const versionsOf = (path: string) => [...new Set(trees.map((tree) => tree.get(path)))];
-  return {
-    paths: paths.filter((path) => versionsOf(path).length > 1),
-    files: new Map(paths.map((path) => [path, versionsOf(path).flatMap((version) => contents.get(path, version))])),
-  };
+  function editOf(path: string): Edit | undefined {
+    const [old, next] = [before.get(path), after.get(path)];
+    if (old === undefined) return "added";
+    if (next === undefined) return "removed";
+    if (old.shape !== next.shape) return "altered";
+    return old.content === next.content ? undefined : (positions.get(path) ?? "altered");
+  }
+
+  const paths = [...new Set([...before.keys(), ...after.keys()])].filter((path) => editOf(path) !== undefined).sort();
+  return { paths, listing: listingOf(files), edits: paths.flatMap((path) => editOf(path) ?? []) };
 }
 
 /** Bounds the memory for an archive whose entries all have very long names. */
 const maxPathCharacters = 16 * 1024 * 1024;
 
-const maxKeptBytes = 32 * 1024 * 1024;
-
-/** Keeps each version of the files that can name other files. */
-class Contents {
-  readonly #versions = new Map<string, FileContent>();
-  #bytes = 0;
-
-  add(path: string, fingerprint: string, content: FileContent): void {
-    if (this.#versions.has(fingerprint + path)) return;
-
-    const bytes = this.#bytes + (content.bytes?.length ?? content.linkPath?.length ?? 0);
-    this.#versions.set(fingerprint + path, bytes <= maxKeptBytes ? content : {});
-    if (bytes <= maxKeptBytes) this.#bytes = bytes;
-  }
-
-  get(path: string, fingerprint: string | undefined): FileContent[] {
-    const content = fingerprint === undefined ? undefined : this.#versions.get(fingerprint + path);
-    return content === undefined ? [] : [content];
-  }
-}
-
-async function fingerprints(
-  store: ArtifactStore,
-  ref: ArtifactRef,
-  contents: Contents,
-  { limits, signal }: CompareOptions,
-): Promise<Map<string, string>> {
-  const tree = new Map<string, string>();
+async function fingerprints(store: ArtifactStore, ref: ArtifactRef, { limits, signal }: CompareOptions): Promise<Tree> {
+  const tree = new Map<string, Fingerprint>();
   const used = { entries: 0, bytes: 0, characters: 0 };
 
   async function visit(entry: TarEntry, content: AsyncIterable<Uint8Array>): Promise<void> {
@@ -78,14 +66,7 @@ async function fingerprints(
     used.characters += entry.path.length;
     if (used.entries > limits.entries || used.bytes > limits.bytes || used.characters > maxPathCharacters)
       throw new ArtifactInvalidError(`artifact "${ref.name}" exceeds the limits for a directory`);
-    if (entry.type === "Directory") return;
-
-    const path = entry.path.replace(/^\.\//, "");
-    const isSearched = canNameFiles(path, entry.sizeBytes);
-    const { fingerprint, bytes } = await read(entry, content, isSearched && entry.sizeBytes <= maxProgramBytes);
-    tree.set(path, fingerprint);
-    if (entry.linkPath) contents.add(path, fingerprint, { linkPath: linkTarget(path, entry) });
-    else if (isSearched) contents.add(path, fingerprint, bytes ? { bytes } : {});
+    if (entry.type !== "Directory") tree.set(entry.path.replace(/^\.\//, ""), await fingerprintOf(entry, content));
   }
 
   await download(store, ref, signal, (bytes) =>
@@ -96,22 +77,12 @@ async function fingerprints(
   return tree;
 }
 
-/** The target of a hard link starts at the top of the archive. */
-const linkTarget = (path: string, { type, linkPath = "" }: TarEntry): string =>
-  type === "Link" ? "../".repeat(path.split("/").length - 1) + linkPath : linkPath;
+async function fingerprintOf(entry: TarEntry, content: AsyncIterable<Uint8Array>): Promise<Fingerprint> {
+  const { type, mode, linkPath = "", sizeBytes } = entry;
+  const isFile = type === "File";
+  const hash = createHash("sha256").update(linkPath);
+  for await (const chunk of content) hash.update(chunk);
 
-async function read(entry: TarEntry, content: AsyncIterable<Uint8Array>, keepsBytes: boolean) {
-  const { type, mode, linkPath, sizeBytes } = entry;
-  const isExecutable = type === "File" && (mode & 0o111) !== 0;
-  const hash = createHash("sha256").update(JSON.stringify([type, isExecutable, linkPath]));
-
-  const bytes = keepsBytes ? new Uint8Array(sizeBytes) : undefined;
-  let offset = 0;
-  for await (const chunk of content) {
-    hash.update(chunk);
-    bytes?.set(chunk, offset);
-    offset += chunk.length;
-  }
-
-  return { fingerprint: hash.digest("base64"), bytes };
+  const shape = [type, isFile && (mode & 0o111) !== 0, sizeBytes === 0].join();
+  return { isFile, shape, content: hash.digest("base64") };
 }

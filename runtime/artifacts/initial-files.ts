@@ -16,8 +16,14 @@ export interface UnpackOptions {
   readonly limits: TreeLimits;
   readonly signal?: AbortSignal;
   readonly reserve?: ReserveSpace;
-  /** The modification time of the files that have none, as in a source. Default: now. */
-  readonly defaultTime?: number | undefined;
+  /** Receives the relative path of each regular file. */
+  readonly onFile?: ((path: string) => void) | undefined;
+}
+
+export interface InitialOptions extends UnpackOptions {
+  readonly layout: RunLayout;
+  /** Receives the regular files when they are unpacked, but before they move to the working directory. */
+  onInitialFiles?(directory: string, paths: string[]): Promise<void>;
 }
 
 /**
@@ -29,12 +35,12 @@ export async function unpackArtifact(
   store: ArtifactStore,
   ref: ArtifactRef,
   directory: string,
-  { limits, signal, reserve = unlimitedSpace, defaultTime }: UnpackOptions,
+  { limits, signal, reserve = unlimitedSpace, onFile }: UnpackOptions,
 ): Promise<void> {
   await files.makeDirectory(directory, 0o750);
   // It is unpacked while it downloads, because a copy of the archive would need as much space again.
   await reserve(ref.sizeBytes, (claim) =>
-    download(store, ref, signal, (bytes) => unpackTarGz(files, bytes, directory, limits, { claim, defaultTime })),
+    download(store, ref, signal, (bytes) => unpackTarGz(files, bytes, directory, limits, { claim, onFile })),
   );
 }
 
@@ -61,12 +67,14 @@ export async function stageInitialFiles(
   store: ArtifactStore,
   ref: ArtifactRef,
   scratch: string,
-  options: UnpackOptions & { readonly layout: RunLayout },
+  options: InitialOptions,
 ): Promise<void> {
   const { layout, limits, signal } = options;
   if (await hasInitialFiles(files, layout, ref)) return;
 
-  await unpackDirectory(files, store, ref, scratch, options);
+  const paths: string[] = [];
+  await unpackDirectory(files, store, ref, scratch, { ...options, onFile: (path) => paths.push(path) });
+  await options.onInitialFiles?.(scratch, paths);
   for (const { name } of await files.list(scratch, limits.entries)) {
     signal?.throwIfAborted();
     const received = `${scratch}/${name}`;

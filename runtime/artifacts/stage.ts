@@ -5,6 +5,7 @@ import { type FileInfo, type Files, FilesError, isFilesError } from "#files/port
 import { type ClaimSpace, unlimitedSpace } from "#files/space.ts";
 import { download } from "#runtime/artifacts/download.ts";
 import {
+  type InitialOptions,
   stageInitialFiles,
   type UnpackOptions,
   unpackArtifact,
@@ -31,9 +32,7 @@ export interface ArtifactInput {
   readonly initial?: boolean;
 }
 
-export interface StageRequest extends Omit<UnpackOptions, "defaultTime"> {
-  /** The modification time of the initial files that have none. Default: now. */
-  readonly initialTime?: number | undefined;
+export interface StageRequest extends Omit<UnpackOptions, "onFile">, Pick<InitialOptions, "onInitialFiles"> {
   readonly inputs: readonly ArtifactInput[];
   readonly layout: RunLayout;
   /**
@@ -108,8 +107,7 @@ async function stageEach(files: Files, store: ArtifactStore | undefined, request
 
       taken.add(path);
       await files.remove(incoming);
-      if (input.initial)
-        await stageInitialFiles(files, store, input.ref, incoming, { ...request, defaultTime: request.initialTime });
+      if (input.initial) await stageInitialFiles(files, store, input.ref, incoming, request);
       else await stageOne(files, store, request, { ref: input.ref, path }, incoming);
     } catch (error) {
       throw inputError(label, error);

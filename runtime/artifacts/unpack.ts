@@ -17,8 +17,8 @@ interface TarOptions {
   /** Accepts the paths that `tar -c .` writes, for archives that users create. */
   readonly allowsDotPrefix?: boolean;
   readonly claim?: ClaimSpace | undefined;
-  /** The modification time of the files that have none, in milliseconds since the epoch. Default: now. */
-  readonly defaultTime?: number | undefined;
+  /** Receives the relative path of each regular file. */
+  readonly onFile?: ((path: string) => void) | undefined;
 }
 
 /**
@@ -31,7 +31,7 @@ export async function unpackTarGz(
   bytes: AsyncIterable<Uint8Array>,
   directory: string,
   limits: TreeLimits,
-  { allowsDotPrefix = false, claim, defaultTime }: TarOptions = {},
+  { allowsDotPrefix = false, claim, onFile }: TarOptions = {},
 ): Promise<void> {
   const guard = new Guard(limits);
   const writes = new WriteQueue(files);
@@ -58,7 +58,8 @@ export async function unpackTarGz(
     if (linkPath !== undefined) return mapArtifactErrors(entry.path, () => files.createLink(path, linkPath));
 
     const mode = (entry.mode & 0o111) === 0 ? stagedFileMode : executableMode;
-    const file = { name: entry.path, path, mode, modifiedAt: entry.modifiedAt ?? defaultTime, content };
+    const file = { name: entry.path, path, mode, modifiedAt: entry.modifiedAt, content };
+    onFile?.(entry.path);
     if (entry.sizeBytes > smallFiles.maxBytes) await writeFile(files, file);
     else await writes.add({ ...file, content: await Array.fromAsync(content) });
   };

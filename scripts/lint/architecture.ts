@@ -140,6 +140,7 @@ export const adapters: readonly string[] = [
   "lib/files/system-files.ts",
   "lib/files/system-trees.ts",
   "lib/files/native-calls.ts",
+  "lib/files/inotify-watcher.ts",
   "runtime/references/system-references.ts",
   "runtime/source/directory-size.ts",
   "runtime/source/install-checkout.ts",

@@ -97,11 +97,11 @@ test("an author edits a draft until it passes, always with the same command", as
   await write("report.sh", "exit 4");
   await write("odd\u202ename", "");
   const before = await runNames();
-  const preview = await krt(`workflow run -f ${file} --reuse draft@latest --dry-run`);
+  const preview = await krt(`workflow run -f ${file} --reuse draft@latest --keep load --dry-run`);
   const warning = "Warning: changes to odd\\u202ename may affect the kept result of job load.";
   const plan = [
     "Reusing WorkflowRun draft-1:",
-    "  keep  load    it succeeded in draft-1; a file has changed that no job is known to use",
+    "  keep  load    it succeeded in draft-1; you chose to keep it",
     "  run   report  it failed in draft-1",
     "Changed files: odd\\u202ename and report.sh",
     "Secrets and images are not compared.",
@@ -109,14 +109,14 @@ test("an author edits a draft until it passes, always with the same command", as
   ].join("\n");
   expect(preview, preview.err).toMatchObject({
     code: 0,
-    out: expect.stringContaining(`${plan}\nTo run it, add --rerun load.`),
+    out: expect.stringContaining(`${plan}\nTo run it, add --rerun load, and remove --keep load.`),
   });
   expect(await runNames()).toEqual(before);
   const temporaryRuns = async () =>
     namesOf(await cluster.client.of(runs).list({ namespace })).filter((name) => name.startsWith("reuse-dry-run"));
   await expect.poll(temporaryRuns).toEqual([]);
 
-  const second = await krt(`workflow run -f ${file} --reuse draft@latest --name draft-2 --follow`);
+  const second = await krt(`workflow run -f ${file} --reuse draft@latest --keep load --name draft-2 --follow`);
   const briefPlan = plan.replace(/Secrets .*\n/, "");
   expect(second).toMatchObject({ code: 1, out: expect.stringContaining(briefPlan) });
   expect(second.out).toContain(`krt workflow run -f ${file} --reuse draft-2 --rerun load -n ${namespace}`);
@@ -130,14 +130,14 @@ test("an author edits a draft until it passes, always with the same command", as
   expect(rejected).toMatchObject({ code: 1, err: expect.stringContaining("cannot keep job report") });
 
   await write("report.sh", "true");
-  const last = await krt(`workflow run -f ${file} --reuse draft@latest --name draft-4 --follow`);
+  const last = await krt(`workflow run -f ${file} --reuse draft@latest --keep load --name draft-4 --follow`);
   expect(last).toMatchObject({ code: 0, err: expect.stringContaining("so draft-2 is reused") });
   expect(await ran()).toEqual(["report"]);
   expect((await krt("workflow describe draft-4")).out).toMatch(/keep +load +it succeeded in draft-1/);
   expect(namesOf(await cluster.client.of(workflows).list({ namespace }))).not.toContain("draft");
 });
 
-test("a job runs if a file that it uses in turn has changed, and other edits cause no warning", async () => {
+test("a job runs if a file that it has read has changed, and other edits cause no warning", async () => {
   const { file, write, define, job, ran } = await project("chain");
   const defineWith = (script: string) =>
     define({
@@ -155,7 +155,7 @@ test("a job runs if a file that it uses in turn has changed, and other edits cau
   await defineWith("true");
   const { code, out } = await krt(`workflow run -f ${file} --reuse chain-1 --follow`);
   expect(code).toBe(0);
-  expect(out).toContain("it uses euro.rate, which has changed (convert.sh → money.sh → euro.rate)");
+  expect(out).toContain("it read euro.rate, which has changed");
   expect(out).not.toContain("Warning");
   expect((await ran()).sort()).toEqual(["convert", "report"]);
 });

@@ -84,7 +84,7 @@ test("every Retry keeps the commit, unless an input selects another ref", async 
   expect(await retry("pinned", "--set", "ref=main")).toMatchObject(original);
 });
 
-test("a run that reuses another commit finds the changed files, and keeps the jobs that do not name them", async () => {
+test("a run that reuses another commit finds the changed files, and keeps a job with a warning on request", async () => {
   const app = "mkdir -p fix; cd fix; ";
   await git.push(`${app} echo 'echo 7 > "$KRUNTIME_ARTIFACTS_DIR/model"' > train.sh; echo false > report.sh
     echo 1 > removed; echo 1 > mode; echo 1 > same; ln -s same link`);
@@ -98,7 +98,7 @@ test("a run that reuses another commit finds the changed files, and keeps the jo
     `${app} echo 'grep 7 model' > report.sh; rm removed; chmod +x mode; ln -sf mode link; touch 'new file'`,
   );
 
-  const spec = { workflowRef: { name: "fix" }, reuse: { name: "fix" } };
+  const spec = { workflowRef: { name: "fix" }, reuse: { name: "fix", keep: ["train"] } };
   await cluster.create(workflowRuns, { ...named("fixed"), spec });
 
   const changes = ["link", "mode", "new file", "removed"];

@@ -105,37 +105,24 @@ test("every kind of job gets a private copy once, whatever its first step is", {
   expect(await krt("lint", file)).toMatchObject({ code: 0 });
 });
 
-test("a source is older than what its run builds, and newer than a cache of other code", { timeout }, async () => {
+test("a source is newer than a cache, even if the cache was saved after the job had started", { timeout }, async () => {
   const cache = { path: "built", key: "times" };
   const restore = { uses: "actions/cache/restore@v4", with: cache };
   const gate = { suspend: {} };
-  const download = { artifacts: [{ from: "jobs.build.artifacts.built", path: "downloaded" }] };
-  const downloadAction = { uses: "actions/download-artifact@v4", with: { name: "built" } };
-  const isUpToDate = { run: "test -e built; test ! version -nt built" };
   const isOutdated = { run: "test -e built; test version -nt built" };
   const unpacksSource = { run: 'until [ "$(date +%s)" -gt "$(stat -c %Y version)" ]; do sleep 0.1; done' };
   const upload = { run: 'cp -p built "$KRUNTIME_ARTIFACTS_DIR"' };
   const relayed = { artifacts: [{ from: "jobs.lateStart.artifacts.built", path: "built" }] };
   await deploy("edited", "v2", {
-    first: job({ run: "true" }),
-    later: { ...job(gate, restore, isOutdated), needs: "first" },
     earlyStart: job(unpacksSource, gate, restore, isOutdated),
     lateStart: job(gate, restore, upload),
     relay: { ...job({ ...relayed, ...isOutdated }), needs: "lateStart" },
   });
   await start("edited");
   await cluster.until(workflowRuns, "edited", ({ status }) =>
-    ["later", "earlyStart", "lateStart"].every((id) =>
-      status?.jobs?.[id]?.steps?.some(({ phase }) => phase === "Suspended"),
-    ),
+    ["earlyStart", "lateStart"].every((id) => status?.jobs?.[id]?.steps?.some(({ phase }) => phase === "Suspended")),
   );
-  await deploy("times", "v1", {
-    build: job({ run: "touch built" }, upload, { uses: "actions/cache/save@v4", with: cache }),
-    download: { ...job({ ...download, run: "test ! version -nt downloaded" }), needs: "build" },
-    action: { ...job(downloadAction, isUpToDate), needs: "build" },
-    restore: { ...job(restore, isUpToDate), needs: "build" },
-    cache: { ...job({ uses: "actions/cache@v4", with: cache }, isUpToDate), needs: "build" },
-  });
+  await deploy("times", "v1", { build: job({ run: "touch built" }, { uses: "actions/cache/save@v4", with: cache }) });
   await start("times");
   expect(await failures("times")).toEqual({});
 
@@ -143,30 +130,17 @@ test("a source is older than what its run builds, and newer than a cache of othe
   expect(await failures("edited")).toEqual({});
 });
 
-test("a source stays older than what its run has built, if the first job is retried", { timeout }, async () => {
-  const untilNextSecond = 'until [ "$(date +%s)" -gt "$(stat -c %Y built)" ]; do sleep 0.1; done';
-  const download = { artifacts: [{ from: "jobs.build.artifacts.built", path: "built" }] };
-  await deploy("continued", "v1", {
-    build: job(
-      { run: `touch built; cp -p built "$KRUNTIME_ARTIFACTS_DIR"; ${untilNextSecond}` },
-      { run: "test ${{ job.attempt }} = 2" },
-    ),
-    use: { ...job({ ...download, run: "test ! version -nt built" }), needs: "build" },
-  });
-  await start("continued");
-  expect(await failures("continued")).toHaveProperty("build");
-
-  await krt("retry", "continued", "--from-failed-step");
-
-  expect(await failures("continued", 2)).toEqual({});
-});
-
-test("a job that gets no files from other jobs notices an edit, however long it has waited", { timeout }, async () => {
+test("every job notices an edit, however long it has waited", { timeout }, async () => {
   const built = join(await folderOf({}), "built");
   const noticesEdit: StepSpec = { run: `test version -nt ${built}` };
   await deploy("called", "v1", { a: job(noticesEdit) });
   await deploy("waiting", "v1", {
-    a: job({ suspend: {} }, noticesEdit),
+    first: job({ run: 'touch "$KRUNTIME_ARTIFACTS_DIR/report"' }),
+    a: { ...job({ suspend: {} }, noticesEdit), needs: "first" },
+    download: {
+      ...job({ ...noticesEdit, artifacts: [{ from: "jobs.first.artifacts.report", path: "report" }] }),
+      needs: ["first", "a"],
+    },
     later: { ...job(noticesEdit), needs: "a" },
     call: { uses: "called", needs: "a" },
     batch: { "runs-on": "bash", needs: "a", batch: { items: "a", run: `test version -nt ${built}` } },

@@ -1,4 +1,5 @@
 import type { Amounts } from "#api/kubernetes/quantity.ts";
+import type { OpenWatcher } from "#files/open-watcher.ts";
 import type { Files } from "#files/port.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import {
@@ -13,6 +14,7 @@ import { type ExecutorMethod, SimulatedExecutor } from "#runtime/testing/simulat
 import { isInstallCommand, simulatedInstaller } from "#runtime/testing/simulated-installer.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { sleep } from "#system/ports.ts";
+import { sourceFile } from "#test/workflows/facts.ts";
 import type { SimulatedCluster } from "./cluster.ts";
 import { itemWorker } from "./item-worker.ts";
 import type { SimulatedProcess } from "./process.ts";
@@ -86,6 +88,10 @@ export class SimPod implements PodFacts {
     });
   }
 
+  createWatcher(): OpenWatcher {
+    return this.#volume.createWatcher();
+  }
+
   setHealth(healthy: boolean): void {
     this.#programs.setHealth({ healthy, message: healthy ? "" : "it feels ill" });
   }
@@ -100,6 +106,10 @@ export class SimPod implements PodFacts {
       `${this.name} starts ${executionKey(request)} of ${request.platformEnv?.KRUNTIME_RUN_NAME}`,
     );
     this.#cluster.notifyRules((rule) => rule.start?.({ pod: this, request, script }));
+    // A missing file is not an error, because an edit can remove it.
+    for (const path of worker === undefined ? [sourceFile, ...script.reads] : [])
+      void this.#volume.readFile(`${request.workingDir}/${path}`, 0).catch(() => {});
+
     return worker === undefined
       ? script.program
       : itemWorker(request, worker, run?.spec.mode?.task?.chunk?.timeSliceMs ?? 1);

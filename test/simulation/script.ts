@@ -17,6 +17,7 @@ import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/
  * - `sim items NAME ITEM...`: leaves an artifact with one item per line
  * - `sim env KEY TEXT`: sets a variable for the later steps of a job
  * - `sim file PATH TEXT`
+ * - `sim reads PATH`: opens a file when the program starts
  * - `sim note TEXT`: writes {@link noteFile}
  * - `sim cannot-start`
  * - `sim serves 1500`: acts as the worker of a Bash function, which takes that many milliseconds to load
@@ -34,6 +35,8 @@ export interface Script {
   readonly artifacts: readonly string[];
   /** The contents of files in the working directory, by relative path, and of {@link noteFile}. */
   readonly files: Readonly<Record<string, string>>;
+  /** The relative paths of the files that it opens. */
+  readonly reads: readonly string[];
 }
 
 /** A file that a step leaves in the temporary directory of its job. */
@@ -53,6 +56,7 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
   const files: Record<string, string> = {};
   const variables: Record<string, string> = {};
   const artifacts = new Map<string, string>();
+  const reads: string[] = [];
   const output: SimulatedOutput[] = [];
   let program: SimulatedProgram = { durationMs: 10 };
   const lines = text.replace(/^set -e(o pipefail)?; /, "").split("\n");
@@ -111,6 +115,9 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
       case "file":
         files[first] = rest.join(" ");
         break;
+      case "reads":
+        reads.push(first);
+        break;
       case "note":
         files[noteFile] = args.join(" ");
         break;
@@ -128,7 +135,14 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
     if (entries.length > 0) writesFiles.push({ path, content: entries.join("") });
   }
 
-  return { program: { ...program, writesFiles, output }, outputs, variables, artifacts: [...artifacts.keys()], files };
+  return {
+    program: { ...program, writesFiles, output },
+    outputs,
+    variables,
+    artifacts: [...artifacts.keys()],
+    files,
+    reads,
+  };
 }
 
 /** Splits a line into words, and expands the double-quoted variables that a workflow substitutes for expressions. */

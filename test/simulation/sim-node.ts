@@ -10,6 +10,7 @@ import { nodeLayout } from "#local/node/layout.ts";
 import type { Process, Processes, StartRequest } from "#local/node/processes.ts";
 import { createAgent } from "#runtime/agent/agent.ts";
 import { parseFlags } from "#runtime/agent/flags.ts";
+import { SourceReads } from "#runtime/agent/reads/source-reads.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { defaultArtifactLimits } from "#stores/artifact-limits.ts";
@@ -169,6 +170,7 @@ export class SimNode {
         executor: proc.guard("executor", this.#defect.executor?.(pod.executor) ?? pod.executor),
         files: proc.guard("files", this.#defect.files?.(pod.files) ?? pod.files),
         trees: memoryTrees(proc.guard("files", pod.files)),
+        sourceReads: new SourceReads(async () => pod.createWatcher()),
         store,
         savedWorkspaces: store?.workspaces,
         directorySize: async (path) => ({ bytes: this.bytesOf(path), entries: 0 }),

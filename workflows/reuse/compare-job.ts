@@ -1,19 +1,14 @@
 /**
- * Finds the changed files of a run's source. The controller reads no files, so an implicit job compares the two stored
- * folders on a Pod.
+ * Finds the changed files of a run's source, and the current ConfigMap values. The controller reads neither, so an
+ * implicit job does that on a Pod.
  */
 
-import {
-  changedPathsIn,
-  formatUseRequest,
-  type UseReport,
-  useReportIn,
-  useRequestVariable,
-} from "#api/artifacts/comparison.ts";
+import { changedPathsIn, configMapKeysVariable, configMapsIn, type Edits, editsIn } from "#api/artifacts/comparison.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import { compareJobId } from "#api/workflows/reuse.ts";
+import { jsonEqual } from "#util/json.ts";
 import { runtimeName } from "../compile/runtime-name.ts";
 import type { ContextValues } from "../expressions/evaluate.ts";
 import { fetchedFor } from "../git/fetched.ts";
@@ -21,15 +16,18 @@ import { instancesOf } from "../matrix/matrix.ts";
 import { chainOf, fetchOf, gateOf, type JobPlan, type StepsWork, stepsOf, type WorkflowPlan } from "../plan.ts";
 import { hasWorkLeft } from "../retry/retry-set.ts";
 import { receivesSource } from "../source/source.ts";
+import { calledPlans, withCalledJobs } from "../templates/called-plans.ts";
 import { memberOf, runValues } from "../values/values.ts";
 import type { CompiledRun } from "./compiled-run.ts";
-import { useRequest } from "./job-texts.ts";
+import { configMapKeys } from "./job-reads.ts";
 
 /** How the source differs from the source of the reused run. */
 export interface SourceChanges {
   readonly files: readonly string[];
-  /** Which jobs use the files. It is absent if a limit was exceeded. */
-  readonly report?: UseReport | undefined;
+  /** How each file has changed. Without this, any job may notice any of the changes. */
+  readonly edits?: Edits | undefined;
+  /** The hashes of the current ConfigMap values, by `NAME/KEY`. */
+  readonly configMaps?: Readonly<Record<string, string>> | undefined;
   /** Explains why the changed files are not known. Any file may have changed then. */
   readonly unknown?: string;
 }
@@ -54,8 +52,21 @@ export function isSameSource(before: StoredSource | undefined, after: StoredSour
   return before.artifact.digest === after.artifact.digest || (before.tree !== undefined && before.tree === after.tree);
 }
 
+/** Whether the comparison covers the Workflows that a job calls, because they have no other source than their caller. */
+export function callSharesSource(id: string, runs: Readonly<Record<"current" | "earlier", CompiledRun>>): boolean {
+  return [runs.current, runs.earlier].every(({ plan }) => {
+    const job = plan.jobs.get(id);
+    const sources = [...calledPlans(job ? [job] : []).values()].flatMap(({ source }) => source ?? []);
+    const isShared = ({ artifact, fetch }: (typeof sources)[number]) =>
+      fetch === undefined
+        ? artifact?.digest === plan.source?.artifact?.digest
+        : fetch.ref.expressions.length === 0 && jsonEqual(fetch.git, plan.source?.fetch?.git);
+    return sources.length > 0 && sources.every(isShared);
+  });
+}
+
 /**
- * Returns the Runtime that compares the sources. Returns undefined if that is unnecessary or impossible.
+ * Returns the Runtime that compares the sources and the ConfigMap values. Returns undefined if that is unnecessary or impossible.
  *
  * @param readyPods returns the number of ready Pods of a Runtime, or undefined if the Runtime is unknown
  */
@@ -66,17 +77,28 @@ export function comparingRuntime(
 ): string | undefined {
   const { plan, run, inputs } = current;
   const before = sourceOf(earlier);
-  if (before === undefined || isSameSource(before, sourceOf(current))) return undefined;
-  if (plan.source?.fetch !== undefined) return plan.source.fetch.git["runs-on"];
+  const mayDiffer = plan.source !== undefined && before !== undefined && !isSameSource(before, sourceOf(current));
+  const jobs = [...plan.jobs.values()];
+  const getsSource = (job: JobPlan) => receivesSource(plan, job) || callSharesSource(job.id, { current, earlier });
+  // Only the Runtime of such a job is sure to have the source's store, or to list the ConfigMaps.
+  const readers = mayDiffer ? jobs.filter(getsSource) : [];
+  const withConfigMaps = jobs.filter((job) => configMapKeys(plan, job).length > 0);
+  const withBoth = withConfigMaps.filter((job) => readers.includes(job));
+  const fetching = mayDiffer ? plan.source?.fetch?.git["runs-on"] : undefined;
+  if (fetching !== undefined && withBoth.length === 0) return fetching;
 
-  const readers = [...plan.jobs.values()].filter((job) => receivesSource(plan, job));
+  const candidates = [withBoth, readers, withConfigMaps].find(({ length }) => length > 0) ?? [];
   // The Runtime of a job that is kept may have no Pod.
-  const selected = readers.filter(({ id }) => run.spec.onlyJobs?.includes(id));
-  const unfinished = readers.filter(({ id }) => hasWorkLeft(memberOf(earlier.run.status?.jobs, id)));
+  const selected = candidates.filter(({ id }) => run.spec.onlyJobs?.includes(id));
+  const unfinished = candidates.filter(({ id }) => hasWorkLeft(memberOf(earlier.run.status?.jobs, id)));
   const values = { ...runValues(run, inputs) };
-  const names = [...new Set([...selected, ...unfinished, ...readers])].flatMap((job) => knownRuntimes(job, values));
+  const names = [...new Set([...selected, ...unfinished, ...candidates])].flatMap((job) =>
+    withCalledJobs(job).flatMap((each) => knownRuntimes(each, each === job ? values : {})),
+  );
 
-  return names.find((name) => readyPods(name)) ?? names.find((name) => readyPods(name) !== undefined) ?? names[0];
+  return (
+    names.find((name) => readyPods(name)) ?? names.find((name) => readyPods(name) !== undefined) ?? names[0] ?? fetching
+  );
 }
 
 /** Returns the Runtimes that a job can use, unless they depend on other jobs. A matrix counts as its first instance. */
@@ -91,22 +113,29 @@ function knownRuntimes(job: JobPlan, values: ContextValues): string[] {
   return names.flatMap((name) => (name?.ok ? [name.value] : []));
 }
 
-/** Returns the part of the spec that makes a Run compare two sources. */
+/** Returns the part of the spec that makes a Run compare two sources, and hash the ConfigMap values of a workflow. */
 export function comparisonSpec(
-  before: ArtifactRef,
-  after: ArtifactRef,
-  runs: { readonly current: CompiledRun; readonly earlier: CompiledRun },
+  before: ArtifactRef | undefined,
+  after: ArtifactRef | undefined,
+  plan: WorkflowPlan,
 ): Pick<RunSpec, "mode" | "artifactInputs" | "env"> {
-  const request = formatUseRequest(useRequest(runs.current, runs.earlier));
+  const keys = [...new Set(plan.jobs.values().flatMap((job) => configMapKeys(plan, job)))].slice(0, maxComparedKeys);
+  const artifactInputs =
+    before && after && before.digest !== after.digest
+      ? [
+          { ref: before, path: "before" },
+          { ref: after, path: "after" },
+        ]
+      : undefined;
   return {
     mode: { task: { compareInputs: true } },
-    artifactInputs: [
-      { ref: before, path: "before" },
-      { ref: after, path: "after" },
-    ],
-    ...(request && { env: [{ name: useRequestVariable, value: request }] }),
+    ...(artifactInputs && { artifactInputs }),
+    ...((keys.length > 0 || !artifactInputs) && { env: [{ name: configMapKeysVariable, value: keys.join(" ") }] }),
   };
 }
+
+/** Keeps the list below the limit of one variable. */
+const maxComparedKeys = 128;
 
 /** The end of the Run that has compared the sources, or of its step. */
 interface Comparison {
@@ -120,12 +149,15 @@ export function sourceChanges(
   after: StoredSource | undefined,
   comparison: Comparison | undefined,
 ): SourceChanges {
-  if (after === undefined || isSameSource(before, after)) return { files: [] };
-  if (comparison?.phase !== "Succeeded") return { files: [], unknown: "the sources could not be compared" };
+  const outputs = comparison?.phase === "Succeeded" ? comparison.outputs : undefined;
+  const configMaps = configMapsIn(outputs);
+  if (after === undefined || isSameSource(before, after)) return { files: [], configMaps };
+  if (before === undefined || outputs === undefined)
+    return { files: [], configMaps, unknown: "the sources could not be compared" };
 
-  const files = changedPathsIn(comparison.outputs);
-  if (files === undefined) return { files: [], unknown: "the list of changed files is too long" };
-  return { files, report: useReportIn(comparison.outputs) };
+  const files = changedPathsIn(outputs);
+  if (files === undefined) return { files: [], configMaps, unknown: "the list of changed files is too long" };
+  return { files, configMaps, edits: editsIn(outputs) };
 }
 
 /** Adds the job that compares the sources, until the run has its plan. Nothing may repeat the job after that. */

@@ -12,34 +12,13 @@ import type { JobPlan, WorkflowPlan } from "../plan.ts";
 import { neverRan } from "../retry/retry-set.ts";
 import { calledPlans, withCalledJobs } from "../templates/called-plans.ts";
 import { instanceStatuses, memberOf } from "../values/values.ts";
-import type { SourceChanges } from "./compare-job.ts";
-import type { CompiledRun } from "./compiled-run.ts";
+import { callSharesSource } from "./compare-job.ts";
+import { readChanges } from "./read-changes.ts";
+import type { Change, RunPair } from "./run-pair.ts";
 import { decisiveLimits, type WrittenJob, writtenJob, writtenMatrix, writtenWorkflows } from "./written-job.ts";
 
-/** The two runs, and the difference between their sources. */
-export interface RunPair {
-  readonly current: CompiledRun;
-  readonly earlier: CompiledRun;
-  readonly source: SourceChanges;
-}
-
-export interface Change {
-  /** A noun for lists, such as `input region` or the path of a file. */
-  readonly subject: string;
-  /** Explains why the job runs. It is absent if the change probably does not affect the job. */
-  readonly message?: string;
-  /** Explains why a file may affect the job, although the job is not known to use it. */
-  readonly doubt?: string;
-  /** The file belongs to other jobs, or defines the Workflow. It counts only where an approval depends on the job. */
-  readonly isUnrelated?: boolean;
-}
-
-/**
- * Returns the changes since the job ran, including those that the earlier run has accepted.
- *
- * @param files the changes of the job's source
- */
-export function changesOf(job: JobPlan, pair: RunPair, files: readonly Change[]): Change[] {
+/** Returns the changes since the job ran, including those that the earlier run has accepted. */
+export function changesOf(job: JobPlan, pair: RunPair): Change[] {
   const { current, earlier } = pair;
   const { status } = earlier.run;
   const written = writtenJob(current.definition, job.id);
@@ -53,9 +32,9 @@ export function changesOf(job: JobPlan, pair: RunPair, files: readonly Change[])
       .filter((name) => usesInputs({ env: current.plan.env }, job, new Set([name])))
       .map((name) => changed(`input ${name}`)),
     ...changedRunValues(job, pair)
-      .filter((name) => readsRunValue(current.plan, job, name))
+      .filter((name) => readsRunValue(current.plan, job, name, callSharesSource(job.id, pair)))
       .map((name) => ({ subject: `run.${name}`, message: `it reads run.${name}, which differs between the runs` })),
-    ...(hasRun ? [...calledChanges(job, pair), ...files, ...manualEdits(job, pair)] : []),
+    ...(hasRun ? [...calledChanges(job, pair), ...readChanges(job, pair), ...manualEdits(job, pair)] : []),
     ...accepted.map((subject) => ({ subject })),
   ];
 }
@@ -75,6 +54,7 @@ const changed = (subject: string): Change => ({ subject, message: `${subject} ha
 function definitionChanges(job: JobPlan, after: WrittenJob, { current, earlier }: RunPair): Change[] {
   const before = writtenJob(earlier.definition, job.id);
   const called = [...calledPlans([job]).keys()];
+  const withSources = !callSharesSource(job.id, { current, earlier });
   const ifDifferent = (subject: string, old: unknown, next: unknown) =>
     jsonEqual(old, next) ? [] : [changed(subject)];
 
@@ -83,8 +63,8 @@ function definitionChanges(job: JobPlan, after: WrittenJob, { current, earlier }
     ...ifDifferent("the workflow's env, defaults or install", before.inherited, after.inherited),
     ...ifDifferent(
       "the Workflow that it calls",
-      writtenWorkflows(earlier.definition, called),
-      writtenWorkflows(current.definition, called),
+      writtenWorkflows(earlier.definition, called, { withSources }),
+      writtenWorkflows(current.definition, called, { withSources }),
     ),
   ];
   if (edits.length > 0) return edits;
@@ -133,19 +113,20 @@ function changedRunValues({ id }: JobPlan, { current, earlier }: RunPair): strin
   ];
 }
 
-function readsRunValue(plan: WorkflowPlan, job: JobPlan, name: string): boolean {
+function readsRunValue(plan: WorkflowPlan, job: JobPlan, name: string, sharesSource: boolean): boolean {
   const isReadIn = (called: WorkflowPlan) => called.jobs.values().some((each) => usesRunValue(called, each, name));
-  // A called run has its own commit, and its own reason to fail.
-  const reachesCalledRuns = ["name", "uid", "attempt"].includes(name);
+  // A called run has its own reason to fail, and its own commit unless it has the same source.
+  const reachesCalledRuns = ["name", "uid", "attempt", ...(sharesSource ? ["commit"] : [])].includes(name);
   return usesRunValue(plan, job, name) || (reachesCalledRuns && calledPlans([job]).values().some(isReadIn));
 }
 
 /** Only a called run resolves its Git ref, unless the top-level run has the same source. */
 function calledChanges(job: JobPlan, pair: RunPair): Change[] {
   const { current, earlier } = pair;
+  const isCompared = callSharesSource(job.id, pair);
   const isUnchanged = ({ github, source: { fetch } = {} }: WorkflowPlan): boolean => {
     if (github !== undefined) return false;
-    if (fetch === undefined || /^[0-9a-f]{40,64}$/.test(fetch.ref.text)) return true;
+    if (isCompared || fetch === undefined || /^[0-9a-f]{40,64}$/.test(fetch.ref.text)) return true;
 
     const isShared = [current, earlier].every(({ plan }) => jsonEqual(plan.source?.fetch?.git, fetch.git));
     return isShared && fetch.ref.expressions.length === 0 && current.run.status?.commit === earlier.run.status?.commit;

@@ -10,8 +10,8 @@ import { isCleanupJob, isNowExcluded } from "../retry/retry-conditions.ts";
 import type { RetrySet } from "../retry/retry-set.ts";
 import { headValues, memberOf, runValues } from "../values/values.ts";
 import type { CompiledRun } from "./compiled-run.ts";
-import type { RunPair } from "./job-changes.ts";
 import { describeKeptItems, keepableItems } from "./keepable-items.ts";
+import type { RunPair } from "./run-pair.ts";
 
 /** Whether the user has chosen to keep a job that has successful items, but has not succeeded. */
 export const asksToKeepItems = ({ id }: JobPlan, { current, earlier }: RunPair): boolean =>

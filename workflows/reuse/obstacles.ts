@@ -8,8 +8,8 @@ import { callOf, hasGate, type JobPlan } from "../plan.ts";
 import { hasWorkLeft, neverRan, type RetrySet } from "../retry/retry-set.ts";
 import { hasRunAfter } from "../retry/undone-jobs.ts";
 import { instanceStatuses, memberOf } from "../values/values.ts";
-import type { RunPair } from "./job-changes.ts";
 import { asksToKeepItems, whyItemsAreNotKept } from "./kept-items.ts";
+import type { RunPair } from "./run-pair.ts";
 
 /** Returns why nothing of a job can be adopted, whichever other jobs run. */
 export function obstacleOf(job: JobPlan, pair: RunPair, now: number): string | undefined {

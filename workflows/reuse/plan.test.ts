@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { ReuseSpec } from "#api/kinds/workflow-reuse.ts";
 import type { JobStatus, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
-import { followingFiles } from "#api/sources/used-files/follow.ts";
+import { configMapHash, listingOf } from "#api/runs/reads.ts";
 import { compareJobId } from "#api/workflows/reuse.ts";
 import { finish } from "#util/work.ts";
 import { chainOf } from "../plan.ts";
 import { comparingRuntime, type SourceChanges, withCompareJob } from "./compare-job.ts";
 import { compilingRun } from "./compiled-run.ts";
-import { useRequest } from "./job-texts.ts";
 import { planReuse } from "./plan.ts";
 
 const now = Date.parse("2027-01-02T00:00:00Z");
@@ -26,7 +26,21 @@ const folder: ArtifactRef = {
 const git = { repoURL: "https://git.example.com/team/app", "runs-on": "bash" };
 
 const job = (run: string, more: JobSpec = {}): JobSpec => ({ "runs-on": "bash", steps: [{ run }], ...more });
-const succeeded: JobStatus = { phase: "Succeeded", attempt: 1 };
+const paths = ["a.sql", "b.sql", "changes/42.sql", "helper.py", "report.py", "train.py"];
+const listing = listingOf(paths);
+const having = (...files: string[]) => ({
+  reads: {
+    source: {
+      listing,
+      opened: files
+        .map((file) => paths.indexOf(file))
+        .sort()
+        .join(),
+    },
+  },
+});
+const unrecorded: JobStatus = { phase: "Succeeded", attempt: 1 };
+const succeeded: JobStatus = { ...unrecorded, ...having("changes/42.sql", "train.py") };
 const failed: JobStatus = { phase: "Failed", reason: "StepFailed", attempt: 1 };
 const gate = (suspend = {}): JobSpec => ({ "runs-on": "bash", needs: "train", steps: [{ suspend }] });
 
@@ -47,9 +61,9 @@ interface Case {
   readonly after?: Version;
   /** By default, `train` has succeeded and `report` has failed. */
   readonly results?: Record<string, JobStatus>;
+  /** A file that is not one of `paths` was added. */
   readonly files?: string[] | SourceChanges;
-  /** The contents of files. Without them, the agent has only listed the changed files. */
-  readonly contents?: Record<string, string>;
+  readonly runtimes?: Runtime[];
   readonly reuse?: Omit<ReuseSpec, "name">;
 }
 
@@ -63,7 +77,15 @@ function compile(name: string, { train, action, called, run, status, annotations
 }
 
 /** Returns each decision as `DECISION: message [changes]`, or the error. */
-function plan({ both, before, after, results, files = [], contents, reuse }: Case): Record<string, string> | string {
+function plan({
+  both,
+  before,
+  after,
+  results,
+  files = [],
+  runtimes = [],
+  reuse,
+}: Case): Record<string, string> | string {
   const jobs = { train: succeeded, report: failed, ...results };
   const status = { completionTime: "2027-01-01T00:00:00Z", jobs, ...before?.status };
   const run = { ...both?.run, ...after?.run, reuse: { name: "first", ...reuse } };
@@ -71,12 +93,11 @@ function plan({ both, before, after, results, files = [], contents, reuse }: Cas
   const current = compile("second", { ...both, ...after, run });
 
   function compare(files: string[]): SourceChanges {
-    const paths = [...files, ...Object.keys(contents ?? {})];
-    const versions = new Map(paths.map((path) => [path, [{ bytes: Buffer.from(contents?.[path] ?? "") }]]));
-    return { files, report: contents && finish(followingFiles(useRequest(current, earlier), versions, files)) };
+    const edits = files.map((path) => (paths.includes(path) ? paths.indexOf(path) : "added"));
+    return { files, edits: { listing, edits } };
   }
 
-  const result = planReuse({ earlier, current, source: Array.isArray(files) ? compare(files) : files }, now);
+  const result = planReuse({ earlier, current, runtimes, source: Array.isArray(files) ? compare(files) : files }, now);
   if (!result.ok) return result.message;
   return Object.fromEntries(
     result.jobs.map(({ id, decision, message, changes }) => [
@@ -87,20 +108,61 @@ function plan({ both, before, after, results, files = [], contents, reuse }: Cas
 }
 
 const kept = "Keep: it succeeded in first";
-const unfollowed = "the files that it uses could not be followed";
-const unused = "a file has changed that no job is known to use";
+const noRecord = "Run: helper.py has changed, and there is no record of the files that the job read";
 
 test("only the failed job runs", () => {
   expect(plan({})).toEqual({ train: kept, report: "Run: it failed in first" });
 });
 
+test.each<[string, Case]>([
+  ["the job has none", { results: { train: unrecorded } }],
+  [
+    "it describes other files",
+    { results: { train: { ...unrecorded, reads: { source: { listing: "0", opened: "" } } } } },
+  ],
+  ["it is damaged", { results: { train: { ...unrecorded, reads: { source: { listing, opened: "z:?" } } } } }],
+  ["an agent of 0.6.0 has compared the sources", { files: { files: ["helper.py"] } }],
+])("without a usable record, a job has read every file: %s", (_, change) => {
+  expect(plan({ files: ["helper.py"], ...change })).toMatchObject({ train: noRecord });
+});
+
+test("a job without a record is kept if no file has changed", () => {
+  expect(plan({ results: { train: unrecorded } })).toMatchObject({ train: kept });
+});
+
+test("a job that a run of 0.6.0 has kept despite changed files runs", () => {
+  const origin = { name: "oldest", uid: "oldest" };
+  const before = { status: { reuse: { ...origin, attempt: 1, changedFiles: ["helper.py"] } } };
+  expect(plan({ before, results: { train: { ...unrecorded, origin } } })).toMatchObject({
+    train: "Run: helper.py has changed since the job ran",
+  });
+  expect(plan({ before, results: { train: { ...succeeded, origin } } })).toMatchObject({
+    train: "Keep: it succeeded in oldest",
+  });
+});
+
 test.each([
-  ["README.md", "", kept],
-  ["README.md", 'os.walk(".")', `${kept}; train.py may read the whole source [README.md]`],
-  ["report.py", "open(HERE / name)", kept],
-  ["a.sql", "open(HERE / name)", `${kept}; train.py reads a file by a computed name [a.sql]`],
-])("after a change to %s, a job with the code %j is planned as %j", (file, code, train) => {
-  expect(plan({ files: [file], contents: { "train.py": code } })).toMatchObject({ train });
+  ["north", "north", kept],
+  ["north", "south", "Run: it read ConfigMap value settings/region, which has changed"],
+  [undefined, "north", "Run: ConfigMap value settings/region could not be compared"],
+  ["north", undefined, "Run: ConfigMap value settings/region could not be compared"],
+])("a ConfigMap value that was %s and is %s is planned as %j", (old, next, train) => {
+  const hashes = (value: string | undefined) => value && { configMaps: { "settings/region": configMapHash(value) } };
+  const env = { REGION: { valueFrom: { configMapKeyRef: { name: "settings", key: "region" } } } };
+  const results = { train: { ...unrecorded, reads: { ...hashes(old) } } };
+  expect(plan({ both: { env }, results, files: { files: [], ...hashes(next) } })).toMatchObject({ train });
+});
+
+test.each<[string, JobSpec, string]>([
+  ["2026-12-30T00:00:00Z", {}, kept],
+  ["2027-01-01T00:00:00Z", {}, "Run: the packages of Runtime bash were refreshed or purged"],
+  ["2027-01-01T00:00:00Z", { source: "files" }, kept],
+])("after a refresh of the packages at %s, a job with %j is planned as %j", (time, more, train) => {
+  const metadata = { name: "bash", uid: "1", annotations: { [annotations.installationsRefreshed]: time } };
+  const runtimes = [{ metadata, spec: { template: { spec: { containers: [] } } } }];
+  const both: Version = { source: { artifact: folder, install: { language: "python" } }, train: job("true", more) };
+  const before = { status: { startTime: "2026-12-31T00:00:00Z" } };
+  expect(plan({ both, before, runtimes })).toMatchObject({ train });
 });
 
 test("a cleanup job that is left out names the jobs before it that run", () => {
@@ -204,52 +266,14 @@ describe("a change that --keep overrides", () => {
       "it reads run.commit, which differs between the runs",
       "run.commit",
     ],
-    "a file that the job names": [{ files: ["train.py"] }, "it uses train.py, which has changed", "train.py"],
-    "a file that an input names": [
-      { both: { train: reading("inputs.region"), inputs: region("north.csv") }, files: ["data/north.csv"] },
-      "it uses data/north.csv, which has changed",
-      "data/north.csv",
-    ],
-    "a file whose name comes from the matrix": [
-      {
-        both: { train: job("python src/${{ matrix.model }}.py", { strategy: { matrix: { model: ["tree"] } } }) },
-        results: { train: { ...succeeded, instances: 1 }, "train.0": { ...succeeded, matrix: { model: "tree" } } },
-        files: ["src/tree.py"],
-      },
-      "it uses src/tree.py, which has changed",
-      "src/tree.py",
-    ],
-    "a file whose name comes from an input": [
-      { both: { train: job("cat data/${{ inputs.region }}.csv"), inputs: region("north") }, files: ["data/north.csv"] },
-      "it uses data/north.csv, which has changed",
-      "data/north.csv",
-    ],
-    "a file that the job imports": [
-      { files: ["rates.py"], contents: { "train.py": "import money", "money.py": "import rates" } },
-      "it uses rates.py, which has changed (train.py → money.py → rates.py)",
-      "rates.py",
-    ],
-    "a file that a variable names": [
-      { both: { env: { name: "a.csv" } }, files: ["a.csv"], contents: {} },
-      "it uses a.csv, which has changed",
-      "a.csv",
-    ],
-    "the file of another job, before a gate with approvers": [
-      { both: { jobs: { approve: gate({ approvers: { users: ["ann"] } }) } }, files: ["report.py"], contents: {} },
-      "report.py has changed, and the approvers of job approve rely on it",
-      "report.py",
-    ],
+    "a file that the job has read": [{ files: ["train.py"] }, "it read train.py, which has changed", "train.py"],
+    "a new file": [{ files: ["new.py"] }, "new.py was added", "new.py"],
     "an unknown file": [{ files: { files: [], unknown: "no idea" } }, "no idea", "the source"],
-    "a helper before a gate with approvers": [
-      { both: { jobs: { approve: gate({ approvers: { users: ["ann"] } }) } }, files: ["helper.py"] },
-      "helper.py has changed, and the approvers of job approve rely on it",
-      "helper.py",
-    ],
   };
 
   test.each(Object.entries(cases))("%s", (_, [change, message, subject]) => {
     expect(plan(change)).toMatchObject({ train: `Run: ${message}` });
-    expect(plan({ contents: {}, ...change, reuse: { keep: ["train"] } })).toMatchObject({
+    expect(plan({ ...change, reuse: { keep: ["train"] } })).toMatchObject({
       train: `${kept}; you chose to keep it [${subject}]`,
     });
   });
@@ -283,20 +307,10 @@ describe("a change that does not affect a result", () => {
       both: { train: job("python train.py", { source: "none" }) },
       files: ["train.py"],
     },
-    "a file that only another job uses": { files: ["charts.py"], contents: { "report.py": "import charts" } },
-    "the former file of another job": {
-      after: { jobs: { report: job("python summary.py", { needs: "train" }) } },
-      files: ["report.py", "summary.py"],
-      contents: {},
-    },
-    "a file with the name of a step or a Runtime": {
-      both: { train: { "runs-on": "bash", steps: [{ id: "fit", name: "Before report.py", run: "true" }] } },
+    "a file that the job has not read": { files: ["report.py"] },
+    "a file that the job has not read, before a gate with approvers": {
+      both: { jobs: { approve: gate({ approvers: { users: ["ann"] } }) } },
       files: ["report.py"],
-      contents: { "bin/bash": "report.py", "bin/fit": "report.py" },
-    },
-    "the Workflow's own file": {
-      files: ["w.yaml"],
-      contents: { "w.yaml": "apiVersion: kruntimes.io/v1alpha1\nkind: Workflow\nmetadata:\n  name: w" },
     },
     "another Git ref with the same files": {
       before: { source: { git } },
@@ -390,7 +404,7 @@ describe("a result that can switch off a gate", () => {
     expect(result).toContain("job approve may now need an approval");
   });
 
-  /** No job names the edited file, because a script computes its name. */
+  /** The job has read the edited file, whose name a script computes. */
   const editingFile = (version: Version, more: Case = {}) =>
     plan({
       both: { train: { ...train, ...job('grep DROP "$(cat latest)"') }, ...version },
@@ -465,7 +479,12 @@ describe("a result that can switch off a gate", () => {
       },
     ],
     "the condition of a job after the gate": [
-      { jobs: { approve: gate(), deploy: afterGate("success() || (needs.approve.result == 'failure' && needs.train.outputs.risky == 'no')") } },
+      {
+        jobs: {
+          approve: gate(),
+          deploy: afterGate("success() || (needs.approve.result == 'failure' && needs.train.outputs.risky == 'no')"),
+        },
+      },
       "deploy",
     ],
   };
@@ -477,7 +496,7 @@ describe("a result that can switch off a gate", () => {
   });
 
   test.each(Object.entries(cases))(
-    "through %s is computed again after any file has changed",
+    "through %s is computed again after a file that it has read has changed",
     (_, [version, decider]) => {
       const cause = `changes/42.sql has changed, and ${decides(decider)}`;
 
@@ -539,8 +558,8 @@ describe("a result that can switch off a gate", () => {
 
   test.each(Object.entries(unrelated))("is not involved if the gate %s", (_, jobs) => {
     expect(keepingTrain({ jobs })).toMatchObject({ train: `${kept}; you chose to keep it [input region]` });
-    expect(editingFile({ jobs, inputs: region("a") })).toMatchObject({
-      train: `${kept}; ${unfollowed} [changes/42.sql]`,
+    expect(editingFile({ jobs, inputs: region("a") }, { reuse: { keep: ["train"] } })).toMatchObject({
+      train: `${kept}; you chose to keep it [changes/42.sql]`,
     });
   });
 });
@@ -618,38 +637,16 @@ test("a renamed job runs, and so do its dependents", () => {
   });
 });
 
-test.each<[string, Case, string]>([
-  ["no job uses a file", { files: ["report.py", "notes.txt"], contents: {} }, `${unused} [notes.txt]`],
-  [
-    "a dependency file has changed",
-    { files: ["requirements.txt"], contents: { "report.py": "open('requirements.txt')" } },
-    "a dependency file has changed [requirements.txt]",
-  ],
-  [
-    "the job names the whole source",
-    { both: { train: job("pytest") }, files: ["report.py"], contents: {} },
-    "it may read the whole source [report.py]",
-  ],
-  [
-    "the job imports by a computed name",
-    { files: ["report.py"], contents: { "train.py": "import_module(name)" } },
-    "train.py imports by a computed name [report.py]",
-  ],
-  ["the agent does not follow files", { files: ["helper.py", "report.py"] }, `${unfollowed} [helper.py,report.py]`],
-])("a job is kept with a warning if %s", (_, change, warning) => {
-  expect(plan(change)).toMatchObject({ train: `${kept}; ${warning}` });
-});
-
 test("later runs inherit a warning", () => {
   const origin = { name: "oldest", uid: "oldest" };
   const decision = { id: "train", decision: "Keep" as const, message: "", changes: ["helper.py"] };
   const before = { status: { reuse: { ...origin, attempt: 1, jobs: [decision] } } };
   const files = ["report.py"];
   expect(plan({ before, files, results: { train: { ...succeeded, origin } } })).toMatchObject({
-    train: `Keep: it succeeded in oldest; ${unfollowed} [report.py,helper.py]`,
+    train: "Keep: it succeeded in oldest [helper.py]",
   });
   // A Retry of the earlier run has run the job again.
-  expect(plan({ before, files })).toMatchObject({ train: `${kept}; ${unfollowed} [report.py]` });
+  expect(plan({ before, files })).toMatchObject({ train: kept });
 });
 
 test("a skipped job inherits its warning too", () => {
@@ -674,8 +671,8 @@ test("a job that has continued with files that a command could edit is kept with
 });
 
 test("a long list of changes ends with a note that it is incomplete", () => {
-  expect(plan({ files: [..."abcdefghi"] })).toMatchObject({
-    train: `${kept}; ${unfollowed} [a,b,c,d,e,f,g,other files]`,
+  expect(plan({ files: [..."abcdefghi"], reuse: { keep: ["train"] } })).toMatchObject({
+    train: `${kept}; you chose to keep it [a,b,c,d,e,f,g,other files]`,
   });
 });
 
@@ -707,7 +704,7 @@ test("a matrix runs only its failed and new instances", () => {
 
   expect(plan({ both, results: results(succeeded) })).toMatchObject({ train: kept });
   expect(plan({ both, results: results(failed), files: ["helper.py"] })).toMatchObject({
-    train: "Run: 1 of its 2 instances must run, and 1 can be kept [helper.py]",
+    train: "Run: 1 of its 2 instances must run, and 1 can be kept",
   });
   expect(plan({ both, after: matrix(3, 2, 1), results: results(succeeded) })).toMatchObject({
     train: "Run: 1 of its 3 instances must run, and 2 can be kept",
@@ -718,14 +715,14 @@ test("a fix in the file of a failed instance repeats no other instance", () => {
   const both = { train: job('psql -f "${{ matrix.file }}"', { strategy: { matrix: { file: ["a.sql", "b.sql"] } } }) };
   const results = {
     train: { ...failed, instances: 2 },
-    "train.0": { ...succeeded, matrix: { file: "a.sql" } },
-    "train.1": { ...failed, matrix: { file: "b.sql" } },
+    "train.0": { ...succeeded, ...having("a.sql"), matrix: { file: "a.sql" } },
+    "train.1": { ...failed, ...having("b.sql"), matrix: { file: "b.sql" } },
   };
 
-  expect(plan({ both, results, files: ["b.sql"], contents: {} })).toMatchObject({
+  expect(plan({ both, results, files: ["b.sql"] })).toMatchObject({
     train: "Run: 1 of its 2 instances must run, and 1 can be kept",
   });
-  expect(plan({ both, results, files: ["a.sql"] })).toMatchObject({ train: "Run: it uses a.sql, which has changed" });
+  expect(plan({ both, results, files: ["a.sql"] })).toMatchObject({ train: "Run: it read a.sql, which has changed" });
 });
 
 test("a Workflow that is called on millions of paths is examined once", () => {
@@ -822,7 +819,10 @@ test("a selection must include the job that undoes a running job", () => {
 
 test("a plan that runs nothing is rejected, unless the user names a job", () => {
   const finished = { results: { report: succeeded }, files: ["helper.py"] };
-  expect(plan(finished)).toContain("every job of first would be kept, despite changes to helper.py");
+  expect(plan(finished)).toContain("every job of first would be kept; ");
+  expect(plan({ ...finished, files: ["train.py"], reuse: { keep: ["train", "report"] } })).toContain(
+    "despite changes to train.py",
+  );
   expect(plan({ ...finished, reuse: { rerun: ["train"] } })).toEqual({
     train: "Run: you selected it",
     report: "Run: it needs job train, which runs",

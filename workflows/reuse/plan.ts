@@ -11,11 +11,11 @@ import { hasGate, type JobPlan, type WorkflowPlan } from "../plan.ts";
 import { hasApprovers, hasWorkLeft, neverRan, type Rerun, type RetrySet, retrySet } from "../retry/retry-set.ts";
 import { mayUndoAnything, neededAgain } from "../retry/undone-jobs.ts";
 import { memberOf, runValues } from "../values/values.ts";
-import { fileChanges } from "./file-changes.ts";
-import { type Change, changesOf, hasEditedMatrix, type RunPair } from "./job-changes.ts";
+import { changesOf, hasEditedMatrix } from "./job-changes.ts";
 import { planItems } from "./kept-items.ts";
 import { jobsCleanedBy } from "./left-out-cleanup.ts";
 import { obstacleAfter, obstacleOf } from "./obstacles.ts";
+import type { Change, RunPair } from "./run-pair.ts";
 import { isSelected, whyNotUndone, writtenJobs } from "./selection.ts";
 import { whyTextIsUnchecked } from "./untrusted-text.ts";
 
@@ -44,15 +44,7 @@ export function planReuse(pair: RunPair, now: number): ReuseResult {
   const plan = { ...pair.current.plan, source: undefined, order, jobs: new Map(jobs.map((job) => [job.id, job])) };
   const deciders = gateDeciders(pair.current.definition.spec, pair.current.definition.templates);
 
-  const files = fileChanges(pair);
-  const changes = new Map(
-    jobs.map((job) => {
-      // Following files is a guess, and an approval must not depend on a guess.
-      const affectsApproval = deciders.has(job.id) || approvalAfter(job, plan) !== undefined;
-      const all = changesOf(job, pair, files.get(job.id) ?? []);
-      return [job.id, all.filter(({ isUnrelated }) => affectsApproval || !isUnrelated)];
-    }),
-  );
+  const changes = new Map(jobs.map((job) => [job.id, changesOf(job, pair)]));
 
   const planning = { ...pair, plan, changes, deciders, causes: new Map() };
   return complete({
@@ -75,7 +67,7 @@ function whyChanged(job: JobPlan, planning: Planning): string | undefined {
   const changes = planning.changes.get(job.id) ?? [];
   if (changes.length === 0) return undefined;
 
-  // A script can read any file, and a gate that is skipped shows nobody the warning about a kept result.
+  // A gate that is skipped shows nobody the warning about a kept result.
   const reader = planning.deciders.get(job.id);
   if (reader !== undefined)
     return `${changes[0]?.subject} has changed, and job ${reader} decides from its result whether an approval is needed`;
@@ -190,7 +182,7 @@ function whyKept(job: JobPlan, set: RetrySet, planning: Planning): string {
 
   return [
     describeResult(status, origin),
-    ...(isChosen ? ["you chose to keep it"] : new Set(changes.get(job.id)?.flatMap(({ doubt }) => doubt ?? []))),
+    ...(isChosen ? ["you chose to keep it"] : []),
     ...(cleanup ? [`job ${cleanup.id} may have undone its work (set undoes on that job to repeat such work)`] : []),
   ].join("; ");
 }

@@ -9,7 +9,7 @@ import type { JobPlan } from "../plan.ts";
 import { memberOf } from "../values/values.ts";
 import type { CompiledRun } from "./compiled-run.ts";
 import { markedInputs } from "./inherited-metadata.ts";
-import type { RunPair } from "./job-changes.ts";
+import type { RunPair } from "./run-pair.ts";
 
 /** Steps recognize the text of a webhook's sender by comparing values with the inputs of their own run. */
 export function whyTextIsUnchecked(job: JobPlan, { current, earlier }: RunPair): string | undefined {

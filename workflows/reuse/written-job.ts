@@ -102,10 +102,15 @@ export function writtenMatrix({ spec }: Definition, id: string): unknown {
 }
 
 /** Returns the Workflows with these names, with all of their jobs. */
-export function writtenWorkflows({ templates }: Definition, names: Iterable<string>): unknown[] {
+export function writtenWorkflows(
+  { templates }: Definition,
+  names: Iterable<string>,
+  { withSources = true } = {},
+): unknown[] {
   return Array.from(names, (name) => {
     const spec = templates.workflow(name);
-    return spec && writtenWorkflow({ spec, templates });
+    const source = withSources ? (spec?.source?.artifact?.digest ?? spec?.source?.git) : undefined;
+    return spec && { ...writtenWorkflow({ spec, templates }), source };
   });
 }
 
@@ -143,7 +148,7 @@ const writtenAction = (action: ActionSpec): unknown => ({
   steps: action.steps.map((step) => whatCounts(step, stepKeys)),
 });
 
-function writtenWorkflow(definition: Definition): unknown {
+function writtenWorkflow(definition: Definition): object {
   const { spec } = definition;
   const { inputs, outputs, artifactOutputs } = plainTriggers(spec);
   const jobWithMatrix = (id: string) => ({ ...writtenJob(definition, id), matrix: writtenMatrix(definition, id) });
@@ -151,7 +156,6 @@ function writtenWorkflow(definition: Definition): unknown {
     inputs,
     outputs,
     artifactOutputs: Object.fromEntries(artifactOutputs),
-    source: spec.source?.artifact?.digest ?? spec.source?.git,
     jobs: Object.fromEntries(Object.keys(spec.jobs).map((id) => [id, jobWithMatrix(id)])),
   };
 }

@@ -4,7 +4,6 @@ import { initialPath } from "#api/artifacts/initial-input.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { RunSources } from "#api/kinds/workflow-source.ts";
 import { forbidden, invalid, required } from "#api/validation/rule.ts";
 import { type StoreOwner, whyUnreadable } from "../artifacts/artifacts.ts";
@@ -14,7 +13,6 @@ import { callOf, type JobPlan, type SourcePlan, type StepPlan, stepsOf, type Wor
 import { builtinInfo } from "../step-runner/built-in-actions.ts";
 import { calledPlans } from "../templates/called-plans.ts";
 import { compileInstall } from "./install.ts";
-import { sourceTimeOf } from "./source-time.ts";
 
 /** @param specPath the path of the Workflow's spec */
 export function compileSource(spec: WorkflowSpec, specPath: string, errors: FieldError[]): SourcePlan | undefined {
@@ -78,21 +76,15 @@ interface JobInRun {
   readonly job: JobPlan;
   /** The files of the Git source, once the run has a commit. */
   readonly gitArtifact?: ArtifactRef | undefined;
-  readonly run: WorkflowRun;
-  /** The top-level run, if the run is called. */
-  readonly root?: WorkflowRun | undefined;
 }
 
 /**
  * Returns the input that delivers the source, if the job gets it. Every Run of the job has this input, because any of
  * them can be the first to reach a Pod. The agent unpacks it only once.
  */
-export function sourceInputs({ plan, job, gitArtifact, run, root }: JobInRun): RunArtifactInput[] {
+export function sourceInputs({ plan, job, gitArtifact }: JobInRun): RunArtifactInput[] {
   const ref = plan.source?.artifact ?? gitArtifact;
-  if (ref === undefined || !receivesSource(plan, job)) return [];
-
-  const modifiedAt = sourceTimeOf(job, run, root);
-  return [{ ref: { ...ref, ...(modifiedAt && { modifiedAt }) }, path: initialPath, initial: true }];
+  return ref !== undefined && receivesSource(plan, job) ? [{ ref, path: initialPath, initial: true }] : [];
 }
 
 /**

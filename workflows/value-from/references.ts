@@ -20,7 +20,7 @@ function variablesIn(env: EnvPlan, owner: string): Variable[] {
   );
 }
 
-function variablesOf(job: JobPlan, workflowEnv: EnvPlan): Variable[] {
+export function variablesOf(job: JobPlan, workflowEnv: EnvPlan): Variable[] {
   const hasOnlyGates = job.work.kind === "steps" && stepsOf(job).every(gateOf);
   if (hasOnlyGates || !jobKind(job.work).inheritsEnv) return [];
 

@@ -1,7 +1,7 @@
 import { lookupName } from "#api/archive/api.ts";
 import type { JobOrigin, PlannedJob, ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { outdatedJobs, outdatedWarning } from "#api/workflows/reuse.ts";
+import { describeSameSource, outdatedJobs, outdatedWarning } from "#api/workflows/reuse.ts";
 import { isGithubRun, reuseCommand } from "#api/workflows/reuse-command.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import type { StartRequest } from "#console/protocol.ts";
@@ -122,7 +122,7 @@ function PlanDetails({ reuse }: { readonly reuse: ReuseStatus }) {
         ))}
       </ul>
       {reuse.inheritedInputs && <p>Inherited inputs: {listOf(reuse.inheritedInputs, reuse.inheritedInputs.length)}</p>}
-      {reuse.packages && <p>{reuse.packages}</p>}
+      {reuse.sameSource && <p>{describeSameSource(reuse.name)}</p>}
       {changedFiles.length > 0 && <p>Changed files: {listOf(changedFiles, changedFiles.length)}</p>}
       <p class="dim">Secrets and images are not compared.</p>
     </>

@@ -29,6 +29,7 @@ import { scriptVariables } from "#workflows/values/env.ts";
 import { inputSources } from "../run/input-sources.ts";
 import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./child-kind.ts";
 import { envOf, type JobContext, jobValuesOf } from "./context.ts";
+import { batchReads } from "./reads.ts";
 import { batchResources } from "./resources.ts";
 
 export const batchChild: ChildKind<Batch> = {
@@ -38,6 +39,7 @@ export const batchChild: ChildKind<Batch> = {
   nameField: (batchName) => ({ batchName }),
   build: buildBatch,
   wait: waitOfBatch,
+  reads: batchReads,
   result: endOfBatch,
 };
 

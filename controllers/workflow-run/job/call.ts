@@ -18,6 +18,7 @@ import { ifOwned } from "../run/context.ts";
 import { awaitsNextAttempt, calledRunName } from "../run/family.ts";
 import type { ChildKind, NotBuilt } from "./child-kind.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
+import { callReads } from "./reads.ts";
 
 /** The child of a job with `uses`. */
 export const workflowRunChild: ChildKind<WorkflowRun> = {
@@ -44,6 +45,7 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
     const callInputs = inputsOf(context);
     return callInputs.ok && jsonEqual(callInputs.inputs, child.spec.inputs ?? {}) ? child.metadata.name : undefined;
   },
+  reads: callReads,
   isStopped: ({ status }) => status?.shutdown !== undefined,
   result(child, job) {
     const { status } = child;

@@ -41,6 +41,8 @@ export interface ChildKind<T extends Child = Child> {
   wait(child: T, context: JobContext): ChildProgress["wait"];
   /** Returns the causes of a child's failure, for a `retry` that selects reasons or exit codes. */
   failures?(child: T, observed: ObservedState): FailureCause[];
+  /** Returns what a finished child has read. */
+  reads(child: T, job: JobPlan): JobStatus["reads"];
   /** Whether the child was told to stop. */
   isStopped?(child: T): boolean;
   /** Returns the child's result, or undefined if the child has not finished. */

@@ -19,6 +19,7 @@ import { childKinds } from "./child-kinds.ts";
 import { budgetOf, type JobContext, storedJob } from "./context.ts";
 import { needsObservers, observeStartError, queueObservers } from "./observe-start.ts";
 import { continuedMarker, retryFacts } from "./observe-stop.ts";
+import { readsIfFitting } from "./reads.ts";
 
 /** The observers of a job whose work is one child object. */
 export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobContext> = {
@@ -139,8 +140,10 @@ function endedChild(context: JobContext, isStopping = false): EndedChild | undef
 /** Returns the outputs and artifacts of a finished child, if they fit into the status. */
 function collect(context: JobContext, { object, result: { outputs, artifacts, noRetry } }: EndedChild) {
   const { now } = context;
-  const fits = budgetOf(context).fits(jobBytes + bytesOf(outputs ?? {}) + (artifacts ? bytesOf(artifacts) : 0));
+  const bytes = jobBytes + bytesOf(outputs ?? {}) + (artifacts ? bytesOf(artifacts) : 0);
+  const fits = budgetOf(context).fits(bytes);
+  const record = readsIfFitting(context, kindOf(context).reads(object, context.job), bytes);
   const startTime = object.status?.startTime;
-  const results = fits && { ...(outputs && { outputs }), ...(artifacts && { artifacts }) };
+  const results = fits && { ...(outputs && { outputs }), ...(artifacts && { artifacts }), ...record };
   return { fits, end: { ...(startTime !== undefined && { startTime }), ...results, ...(noRetry && { noRetry }), now } };
 }

@@ -12,7 +12,7 @@ import { gateOf, isCacheSave, stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/runs/run-size.ts";
 import { checkSourceStore } from "#workflows/source/source.ts";
 import { observeRejection, observeTaken, type Requested } from "../children/observe.ts";
-import { stepBytes } from "../status/budget.ts";
+import { bytesOf, stepBytes } from "../status/budget.ts";
 import { observeStopping, observeSuspension } from "../step/cleanup.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "../step/observe-end.ts";
 import { neverClaimed } from "../step/observe-script.ts";
@@ -27,6 +27,7 @@ import { whyCannotFetch } from "./observe-source.ts";
 import { needsObservers, observeStartError, queueObservers, rejectionOf, type StartError } from "./observe-start.ts";
 import { continuedMarker, retryFacts } from "./observe-stop.ts";
 import { planJobPod } from "./pod.ts";
+import { readsIfFitting, stepReads } from "./reads.ts";
 import { stepResources } from "./resources.ts";
 import { hasWithdrawnRun, replacingWorkspace } from "./unready-pod.ts";
 import {
@@ -72,7 +73,10 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
     if (hasEndedTooLate(context, job, limit)) return undefined;
 
     const finished = observeFinished(context, sequenceOf(context));
-    return finished && { ...finished, ...retryFacts(context) };
+    if (finished === undefined) return undefined;
+
+    const reads = readsIfFitting(context, stepReads(context, job), bytesOf(finished));
+    return { ...finished, ...reads, ...retryFacts(context) };
   },
   STEPS_ENDED(context) {
     const ended = observeEnded(context, sequenceOf(context), observeStopping(context));

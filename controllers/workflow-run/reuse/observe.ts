@@ -89,7 +89,7 @@ export function observeReuse(context: RunContext, status: WorkflowRunFields): Re
 }
 
 function observePlan({ current, earlier }: Runs, reuse: ReuseStatus, context: RunContext): ReuseFacts | undefined {
-  const { now, runtimeOf } = context;
+  const { now } = context;
   const { plan, run } = current;
   const jobs = run.status?.jobs ?? {};
   const after = sourceOf(current);
@@ -103,11 +103,11 @@ function observePlan({ current, earlier }: Runs, reuse: ReuseStatus, context: Ru
   if (comparison !== undefined && !hasEnded(comparison.phase)) return undefined;
 
   const source = sourceChanges(sourceOf(earlier), after, comparison?.steps?.[0]);
-  const result = planReuse({ current, earlier, source }, now);
+  const pair = { current, earlier, source, runtimes: context.runtimes?.() ?? [] };
+  const result = planReuse(pair, now);
   if (!result.ok) return { problem: result.message, now };
 
-  const planned = { ...reuse, jobs: result.jobs, ...(source.files.length > 0 && { changedFiles: [...source.files] }) };
-  const taken = takenOver({ current, earlier, source }, result, runtimeOf);
+  const planned = { ...reuse, jobs: result.jobs, ...takenOver(pair) };
   const adoption = { plan, jobs, earlier: earlier.run, runAttempt: run.status?.attempt ?? 1, now };
-  return { plan: { reuse: { ...planned, ...taken }, jobs: adoptJobs(result, adoption) }, now };
+  return { plan: { reuse: planned, jobs: adoptJobs(result, adoption) }, now };
 }

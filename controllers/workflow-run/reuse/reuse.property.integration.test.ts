@@ -43,8 +43,11 @@ async function prepare(fixture: ActionFixture, spec?: Partial<WorkflowSpec>, run
   await start(fixture, "first", run);
 }
 
+/** The source has the files `report.py` and `train.py`, and the job has opened the second. */
+const reads = { source: { listing: "files", opened: "1" } };
+
 async function failReport(fixture: ActionFixture): Promise<void> {
-  await fixture.finish("first", "train", "one", "Succeeded", { artifactRefs: [artifactOf("train")] });
+  await fixture.finish("first", "train", "one", "Succeeded", { artifactRefs: [artifactOf("train")], reads });
   await fixture.finish("first", "report", "one", "Failed");
 }
 
@@ -148,9 +151,11 @@ test("no job starts if the earlier run changes just before the adoption is store
     expect([...(await startedJobs(fixture)), ...(await startedJobs(fixture, "third"))]).toEqual([]);
   }));
 
-const comparisons = fc.constantFrom(
-  { paths: '["report.py"]', runs: "report" },
-  { paths: '["train.py"]', runs: "train" },
+const comparisons = fc.constantFrom<{ paths: string | undefined; edits?: number[]; runs: string }>(
+  { paths: '["report.py"]', edits: [0], runs: "report" },
+  // An agent of 0.6.0 reports no edits.
+  { paths: '["report.py"]', runs: "train" },
+  { paths: '["train.py"]', edits: [1], runs: "train" },
   { paths: "[]", runs: "report" },
   { paths: "[1]", runs: "train" },
   { paths: "", runs: "train" },
@@ -159,30 +164,35 @@ const comparisons = fc.constantFrom(
 const interruptions = fc.constantFrom(undefined, "Stop", "Terminate");
 
 test("the plan follows the comparison of the sources, also after a Stop and a Retry", () =>
-  forAllWithFixture(fc.tuple(comparisons, interruptions), 16, async ([{ paths, runs }, interruption], fixture) => {
-    await prepare(fixture, { source: { artifact: folder(1) } });
-    await failReport(fixture);
-    await deploy(fixture, { source: { artifact: folder(2) } });
-    await start(fixture, "second", { reuse });
-    if (interruption !== undefined) {
-      await fixture.requestAction("second", interruption);
-      await fixture.finish("second", compareJobId, "compare", "Cancelled");
-      // The comparison must continue even if the selector does not name it.
-      const retry = interruption === "Stop" ? { nodeFieldSelector: "job=train" } : {};
-      await fixture.requestAction("second", "Retry", { retry });
+  forAllWithFixture(
+    fc.tuple(comparisons, interruptions),
+    16,
+    async ([{ paths, edits, runs }, interruption], fixture) => {
+      await prepare(fixture, { source: { artifact: folder(1) } });
+      await failReport(fixture);
+      await deploy(fixture, { source: { artifact: folder(2) } });
+      await start(fixture, "second", { reuse });
+      if (interruption !== undefined) {
+        await fixture.requestAction("second", interruption);
+        await fixture.finish("second", compareJobId, "compare", "Cancelled");
+        // The comparison must continue even if the selector does not name it.
+        const retry = interruption === "Stop" ? { nodeFieldSelector: "job=train" } : {};
+        await fixture.requestAction("second", "Retry", { retry });
+        await fixture.plane.elapse(200);
+      }
+
+      expect(await startedJobs(fixture)).toEqual([compareJobId]);
+      const inputs = (await fixture.child("second", compareJobId, "compare"))?.spec.artifactInputs;
+      expect(inputs?.map(({ ref }) => ref)).toEqual([folder(1), folder(2)]);
+
+      const positions = edits && { edits: JSON.stringify({ listing: "files", edits }) };
+      if (paths === undefined) await failThreeTimes(fixture, compareJobId, "compare");
+      else await fixture.finish("second", compareJobId, "compare", "Succeeded", { outputs: { paths, ...positions } });
+
       await fixture.plane.elapse(200);
-    }
-
-    expect(await startedJobs(fixture)).toEqual([compareJobId]);
-    const inputs = (await fixture.child("second", compareJobId, "compare"))?.spec.artifactInputs;
-    expect(inputs?.map(({ ref }) => ref)).toEqual([folder(1), folder(2)]);
-
-    if (paths === undefined) await failThreeTimes(fixture, compareJobId, "compare");
-    else await fixture.finish("second", compareJobId, "compare", "Succeeded", { outputs: { paths } });
-
-    await fixture.plane.elapse(200);
-    expect(await startedJobs(fixture)).toEqual([runs]);
-  }));
+      expect(await startedJobs(fixture)).toEqual([runs]);
+    },
+  ));
 
 const fetches = fc.record({ failsFirst: fc.boolean(), hasMoved: fc.boolean() });
 

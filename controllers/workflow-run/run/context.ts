@@ -105,6 +105,10 @@ export interface ObservedState {
   /** Present if the run may begin another attempt in this reconcile. */
   readonly earlierWork?: EarlierWork;
   runtimeOf(name: string): Runtime | undefined;
+  /** Looks in the cache, which also has the finished Runs that `runs` omits. */
+  cachedRun?(name: string): Run | undefined;
+  /** Returns all Runtimes of the namespace. */
+  runtimes?(): Runtime[];
   /** Returns the requests of a step that has used this workspace. */
   earlierRequests?(workspace: string): Quantities | undefined;
   /** Returns the Runs that users have created in this workspace, including the finished Runs. */

@@ -3,7 +3,7 @@ import type { JobContext } from "../job/context.ts";
 import { runsOf } from "../reuse/observe.ts";
 import type { BuiltSpec, StepRunner } from "./runner.ts";
 
-/** The step that compares the source with the source of the reused run. Its Run executes no program. */
+/** The step that finds what has changed since the reused run. Its Run executes no program. */
 export const compareRunner: StepRunner = {
   runSpec,
   startsServices: () => false,
@@ -14,9 +14,9 @@ export const compareRunner: StepRunner = {
 
 function runSpec(context: JobContext): BuiltSpec {
   const runs = runsOf(context, context.run.status ?? {});
-  const before = typeof runs === "object" ? sourceOf(runs.earlier)?.artifact : undefined;
+  if (typeof runs !== "object")
+    return { ok: false, reason: "SourceFailed", message: "the reused run is not available" };
+
   const after = context.plan.source?.artifact ?? context.gitArtifact;
-  return typeof runs === "object" && before && after
-    ? { ok: true, spec: comparisonSpec(before, after, runs) }
-    : { ok: false, reason: "SourceFailed", message: "one of the two sources is not available" };
+  return { ok: true, spec: comparisonSpec(sourceOf(runs.earlier)?.artifact, after, runs.current.plan) };
 }

@@ -1,6 +1,7 @@
 import { segmentsBelow, splitLeaf } from "#files/below.ts";
 import { readAll } from "#files/bytes.ts";
 import { decodeName } from "#files/names.ts";
+import { noWatch, type OpenWatcher } from "#files/open-watcher.ts";
 import {
   type Entry,
   type EntryKind,
@@ -12,6 +13,7 @@ import {
   type OpenedDirectory,
   type OpenedFile,
 } from "#files/port.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import { isInside } from "#util/paths.ts";
 
 export interface MemoryFilesOptions {
@@ -33,6 +35,8 @@ interface Node {
   target?: string;
   /** The entries of a directory, keyed by the raw name as latin1. */
   readonly children: Map<string, Node>;
+  /** Ends the watch of a file that is opened or removed. */
+  endWatch?: () => void;
 }
 
 const chunkBytes = 256 * 1024;
@@ -77,6 +81,33 @@ export class MemoryFiles implements Files {
     node.links += 1;
     const { parent, leaf } = splitLeaf(this.root, to);
     this.#directory(parent).children.set(key(leaf), node);
+  }
+
+  /** Returns a watcher for the files of this volume. It replaces any earlier watcher. */
+  createWatcher(capacity = Number.POSITIVE_INFINITY): OpenWatcher {
+    const ids = new WeakMap<Node, number>();
+    const unopened = new Set<number>();
+    let lastId = 0;
+    const watch = (path: string): number => {
+      const node = tryOrUndefined(() => this.#find(path));
+      if (node === undefined) return noWatch;
+
+      const known = ids.get(node) ?? noWatch;
+      const id = unopened.has(known) ? known : ++lastId;
+      ids.set(node, id);
+      unopened.add(id);
+      node.endWatch = () => unopened.delete(id);
+      return id;
+    };
+
+    return {
+      capacity,
+      watch: async (paths) => paths.map(watch),
+      unopened: () => unopened,
+      async unwatch(ended) {
+        for (const id of ended) unopened.delete(id);
+      },
+    };
   }
 
   async stat(path: string): Promise<FileInfo | undefined> {
@@ -154,7 +185,7 @@ export class MemoryFiles implements Files {
   }
 
   async readFile(path: string, maxBytes: number): Promise<Uint8Array> {
-    return requireKind(this.#require(path), "File", path).content.slice(0, maxBytes);
+    return this.#open(path).content.slice(0, maxBytes);
   }
 
   async writeFile(path: string, content: Uint8Array, mode = 0o644): Promise<void> {
@@ -172,7 +203,7 @@ export class MemoryFiles implements Files {
   }
 
   async appendFile(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
-    const node = requireKind(this.#require(path), "File", path);
+    const node = this.#open(path);
     if (node.links > 1) throw fail("Denied", path, "has hard links");
 
     const added = await readAll(content);
@@ -183,7 +214,7 @@ export class MemoryFiles implements Files {
   }
 
   async openFile(path: string): Promise<OpenedFile> {
-    const node = requireKind(this.#require(path), "File", path);
+    const node = this.#open(path);
     return {
       info: infoOf(node),
       async *read(start = 0, end = Number.POSITIVE_INFINITY) {
@@ -298,6 +329,12 @@ export class MemoryFiles implements Files {
     return node;
   }
 
+  #open(path: string): Node {
+    const node = requireKind(this.#require(path), "File", path);
+    node.endWatch?.();
+    return node;
+  }
+
   #directory(path: string): Node {
     return requireKind(this.#require(path), "Directory", path);
   }
@@ -312,6 +349,7 @@ export class MemoryFiles implements Files {
   }
 
   #release(node: Node): void {
+    node.endWatch?.();
     node.links -= 1;
     if (node.links === 0) this.#used -= node.content.length;
 

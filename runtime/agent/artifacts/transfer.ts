@@ -19,8 +19,8 @@ import { formatDuration } from "#util/duration.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { hash8 } from "#util/hash.ts";
 import { withoutUndefined } from "#util/json.ts";
-import { parseTime } from "#util/time.ts";
 import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
+import { readsOwner } from "../reads/attempt-reads.ts";
 import { retryTransient } from "../retry.ts";
 import { withReclaim } from "../storage/reclaimer.ts";
 
@@ -51,11 +51,11 @@ export async function stage(
   if (inputs.length === 0 || run.status?.snapshot !== undefined) return { type: "STAGED" };
   if (await isAlreadyStaged(deps, run, layout)) return { type: "STAGED" };
 
-  const initialTime = parseTime(initialInputOf(run.spec)?.ref.modifiedAt);
+  const observe = async (directory: string, paths: string[]) =>
+    deps.sourceReads?.start(readsOwner(run), directory, { paths: paths.sort(), opened: [] });
   const request = {
     inputs,
-    // The time comes from the API server's clock, and `make` repeats its work if a file is from the future.
-    initialTime: initialTime && Math.min(initialTime, deps.clock.now()),
+    ...(run.spec.mode?.task && { onInitialFiles: observe }),
     layout,
     owner: stagingOwner(run),
     limits: deps.artifactLimits.tree,
@@ -88,7 +88,7 @@ async function isAlreadyStaged({ files }: AgentDeps, { spec }: Run, layout: RunL
  */
 function stagingOwner({ metadata, spec }: Run): string {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller)?.uid ?? metadata.uid;
-  // The time of a source can differ between attempts.
+  // Rolling upgrade from 0.6.0: its controller gives a source a time, which can differ between attempts.
   const inputs = spec.artifactInputs?.map((input) =>
     input.initial ? { ...input, ref: withoutUndefined({ ...input.ref, modifiedAt: undefined }) } : input,
   );

@@ -15,6 +15,7 @@
  *
  * A cancellation, a timeout or the loss of the assignment leads to `kill`, which aborts the running effect.
  */
+
 import type { Run } from "#api/kinds/run.ts";
 import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations } from "#api/labels.ts";
@@ -40,6 +41,7 @@ import { stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { AttemptIdentity } from "../identity/attempt-identity.ts";
+import { configMapsOf, readsOwner } from "../reads/attempt-reads.ts";
 import type { MoveRequest, Service } from "../services/service.ts";
 import { sharesIn } from "../sharing/background.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
@@ -150,7 +152,8 @@ export class AttemptRunner {
         this.#runEffect(async (signal) => {
           this.#prepared = await prepare(this.#context, this.run, this.#attempt.layout, signal);
           await this.#attempt.log.maskSecrets(this.#prepared.variables?.secrets ?? []);
-          const { event, commit } = this.#prepared;
+          const { event, commit, variables } = this.#prepared;
+          this.#attempt.configMaps = variables && (await configMapsOf(deps, this.run, variables.env));
           if (commit && !(await reportCommit(this.#context, this.#attempt, commit))) return { type: "FENCED" };
           if (event.type !== "PREPARED" || this.#identity === undefined) return event;
           return (await this.#identity.start(signal)) ?? event;
@@ -340,6 +343,7 @@ export class AttemptRunner {
     const { deps, pools } = this.#context;
     const { layout } = this.#attempt;
 
+    if (layout.workspace === undefined) await deps.sourceReads?.release(readsOwner(this.run));
     // The processes of a Run that shares its workspace can outlive the Run.
     await pools.environments.release(layout.attemptDirectory, () => sharesIn(this.run) === undefined);
     await (this.#isSaved ? removePausedRun(deps.files, layout, this.id) : removeRun(deps.files, layout));

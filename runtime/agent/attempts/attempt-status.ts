@@ -1,4 +1,5 @@
 /** The status writes of an attempt: the claim, and the result. */
+
 import type { RunUsage } from "#api/kinds/limits.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { isBranchOrTag } from "#api/sources/git.ts";
@@ -7,6 +8,7 @@ import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt/outcome.ts";
 import type { RunEvent } from "#machines/run/machine.ts";
 import { withUnstoredArtifacts } from "../artifacts/failed-attempt.ts";
+import { readsOf } from "../reads/attempt-reads.ts";
 import { retryTransient } from "../retry.ts";
 import { type Attempt, type AttemptContext, retryOfAttempt } from "./attempt.ts";
 import { type WriteResult, writeTransition } from "./run-status-writer.ts";
@@ -88,6 +90,8 @@ export async function reportOutcome(
 }
 
 async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: AttemptOutcome): Promise<AttemptEvent> {
+  // This comes after the upload, which opens the files that the program has moved or linked into its artifacts.
+  const reads = await readsOf(context.deps, attempt);
   const written = await writeStatus(
     context,
     attempt,
@@ -95,7 +99,8 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
       const usage = usageOf(attempt, outcome);
       const { endedAt = now } = attempt;
       const event = { ...outcomeEvent(outcome, retryOfAttempt(attempt), now), endedAt, ...(usage && { usage }) };
-      return event.type === "SUCCEED" && attempt.chunk ? { ...event, chunk: attempt.chunk } : event;
+      if (event.type === "SUCCEED" && attempt.chunk) return { ...event, chunk: { ...attempt.chunk, ...reads } };
+      return event.type === "SUCCEED" || event.type === "FAIL" ? { ...event, ...reads } : event;
     },
     // After the claim, either this agent or the controller that reassigned the Run may have written the status.
     () => false,

@@ -1,5 +1,6 @@
 import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
+import type { Reads } from "#api/kinds/reads.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import { type Retry, retryOf } from "#api/runs/spec.ts";
@@ -37,6 +38,10 @@ export class Attempt {
   chunk: ChunkReport | undefined;
   /** Set when all processes have exited. It is written together with the result. */
   usage: RunUsage | undefined;
+  /** The hashes of the ConfigMap values that the program got. They are lost when the agent restarts. */
+  configMaps: Reads["configMaps"];
+  /** The files of the source from which the program's packages were made. Undefined stands for all files. */
+  packageFiles: ReadonlySet<string> | undefined;
   /** How long the program had been finished when a restarted agent found it. */
   unattendedMs = 0;
   /** When the outcome was known, in milliseconds since the epoch. It is written together with the result. */

@@ -32,6 +32,7 @@ import { findHandler } from "../functions/handler.ts";
 import { dependencyInstaller } from "../functions/install.ts";
 import type { WorkerPort } from "../functions/worker-port.ts";
 import { WorkerStarter } from "../functions/worker-starter.ts";
+import { readsOf } from "../reads/attempt-reads.ts";
 import { ChunkRunner } from "./chunk-runner.ts";
 import { combine } from "./combine.ts";
 import { copyResults } from "./copy-results.ts";
@@ -95,7 +96,8 @@ async function runChunk(
     withStore(context, attempt.run, signal, async (opened) => {
       if (opened) await putSegment(opened, batchUid, firstSegmentOf(spec.number) + position, segment, signal);
     });
-  async function checkpoint(chunk: ChunkReport): Promise<void> {
+  async function checkpoint(report: ChunkReport): Promise<void> {
+    const chunk = { ...report, ...(await readsOf(deps, attempt)) };
     const isDone = ({ status }: Run) => status?.chunk !== undefined;
     const written = await writeStatus(context, attempt, () => ({ type: "CHECKPOINT", chunk }), isDone);
     if (written.kind === "written") attempt.noteWrite(written.run);

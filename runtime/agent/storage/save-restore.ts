@@ -12,6 +12,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { hash8 } from "#util/hash.ts";
 import { sweepSavedWorkspaces } from "../artifacts/artifact-sweep.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
+import { restoreReads, saveReads } from "../reads/saved-reads.ts";
 import { retryTransient } from "../retry.ts";
 import { isStoreFull } from "./reclaimer.ts";
 import { OverBudgetError, withinBudget } from "./save-budget.ts";
@@ -62,6 +63,7 @@ export async function saveFiles(
     signal.throwIfAborted();
     if (workspace.metadata.annotations?.[annotations.saveTmp] === "true") await includeSharedTmp(files, layout);
   });
+  await saveReads(deps, name, request);
   // The next Pod has the same packages, so they are saved only if the job has changed them.
   await context.pools.environments.release(layout.reserved);
 
@@ -111,6 +113,7 @@ export function restoreFiles(
   return workspaces.prepare(workspace, async () => {
     try {
       await restoreWorkspace(deps.files, layout, metadata.uid, () => transfer(context, signal, () => true, load));
+      await restoreReads(deps, metadata.name, spec.restoreFrom?.archive ?? "");
     } catch (error) {
       // After a cancellation, the directory on a shared volume may already belong to another Pod.
       if (!signal.aborted) await removeWorkspace(deps.files, layout);

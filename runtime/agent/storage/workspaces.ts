@@ -14,6 +14,7 @@ import { endBackground } from "#runtime/agent/sharing/background.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { parseTime } from "#util/time.ts";
 import type { AgentDeps } from "../deps.ts";
+import { workspaceOwner } from "../reads/source-reads.ts";
 
 /** What the agent knows of the workspaces that are bound to its Pod. */
 export interface WorkspaceView {
@@ -176,6 +177,7 @@ export class Workspaces {
       if (live === undefined || live.metadata.uid !== uid || !this.#isOwned(live)) return;
 
       await releasePackages(name);
+      await this.#deps.sourceReads?.release(workspaceOwner(name));
       await removeWorkspace(files, workspaceLayout(files.root, name));
       this.#used.delete(uid);
       if (live.status?.save?.archive !== undefined) this.#moved.add(name);

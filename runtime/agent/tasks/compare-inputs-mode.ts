@@ -1,10 +1,12 @@
-import { comparisonOutputs, maxListedChanges, parseUseRequest, useRequestVariable } from "#api/artifacts/comparison.ts";
-import { followingFiles } from "#api/sources/used-files/follow.ts";
+import { comparisonOutputs, configMapKeysVariable } from "#api/artifacts/comparison.ts";
+import { configMapHash, listingOf } from "#api/runs/reads.ts";
 import { isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { compareTrees } from "#runtime/artifacts/changed-paths.ts";
+import { programEnvironment } from "#runtime/references/environment.ts";
+import { Lookup } from "#runtime/references/lookup.ts";
+import { MissingReferenceError } from "#runtime/references/port.ts";
 import { ArtifactInvalidError, ArtifactMissingError, StoreUnavailableError } from "#stores/port.ts";
-import { inSlices } from "#system/in-slices.ts";
 import { withStore } from "../artifacts/transfer.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { CreateRunMode } from "../attempts/run-mode.ts";
@@ -12,7 +14,7 @@ import type { CreateRunMode } from "../attempts/run-mode.ts";
 const maxLoggedPaths = 1000;
 
 /**
- * Lists the files in which a Run's two artifact inputs differ, and finds the texts of the Run's request that use them.
+ * Lists the files in which a Run's two artifact inputs differ, and hashes the ConfigMap values that the Run names.
  * It unpacks nothing, and starts no program.
  */
 export const compareInputsMode: CreateRunMode = (context, attempt) => ({
@@ -24,24 +26,24 @@ export const compareInputsMode: CreateRunMode = (context, attempt) => ({
 });
 
 async function compare(context: AttemptContext, attempt: Attempt, signal: AbortSignal): Promise<AttemptEvent> {
-  const { files, artifactLimits, clock } = context.deps;
+  const { files, artifactLimits } = context.deps;
   const { run, layout } = attempt;
   const refs = (run.spec.artifactInputs ?? []).map(({ ref }) => ref);
   const log = attempt.log.open(attempt.id);
   try {
-    const { paths, files: sourceFiles } = await withStore(context, run, signal, (store) => {
-      if (store === undefined) throw new ArtifactInvalidError("the Runtime has no artifactStore");
-      return compareTrees(store, refs, { limits: artifactLimits.tree, signal });
-    });
+    const { paths, ...edits } =
+      refs.length === 0
+        ? { paths: [], listing: listingOf([]), edits: [] }
+        : await withStore(context, run, signal, (store) => {
+            if (store === undefined) throw new ArtifactInvalidError("the Runtime has no artifactStore");
+            return compareTrees(store, refs, { limits: artifactLimits.tree, signal });
+          });
 
     for (const path of paths.slice(0, maxLoggedPaths)) await log.system(`changed: ${JSON.stringify(path)}`);
     await log.system(paths.length === 1 ? "1 file has changed" : `${paths.length} files have changed`);
 
-    const request = parseUseRequest(run.spec.env?.find(({ name }) => name === useRequestVariable)?.value);
-    const isWanted = request !== undefined && paths.length > 0 && paths.length <= maxListedChanges;
-    const report = isWanted ? await inSlices(followingFiles(request, sourceFiles, paths), clock) : undefined;
-
-    const lines = Object.entries(comparisonOutputs(paths, report)).map(([name, value]) => `${name}=${value}\n`);
+    const outputs = comparisonOutputs(paths, edits, await hashConfigMaps(context, attempt));
+    const lines = Object.entries(outputs).map(([name, value]) => `${name}=${value}\n`);
     await files.writeFile(layout.outputs, Buffer.from(lines.join("")));
     return { type: "EXIT", exitCode: 0 };
   } catch (error) {
@@ -54,4 +56,24 @@ async function compare(context: AttemptContext, attempt: Attempt, signal: AbortS
   } finally {
     await attempt.log.end(run, layout);
   }
+}
+
+/** Omits the values that the Runtime does not list, so that the other values can still be compared. */
+async function hashConfigMaps({ deps }: AttemptContext, { run }: Attempt): Promise<Record<string, string>> {
+  const lookup = new Lookup(deps.references, deps.self.runtime);
+  const words = run.spec.env?.find(({ name }) => name === configMapKeysVariable)?.value?.split(" ") ?? [];
+  const hashes = new Map<string, string>();
+  for (const word of words) {
+    const [, name, key] = /^([a-z0-9][a-z0-9.-]*)\/([\w.-]+)$/.exec(word) ?? [];
+    if (name === undefined || key === undefined) continue;
+
+    try {
+      const variable = { name: "value", valueFrom: { configMapKeyRef: { name, key, optional: true } } };
+      hashes.set(word, configMapHash((await programEnvironment({ env: [variable] }, lookup)).env.value));
+    } catch (error) {
+      if (!(error instanceof MissingReferenceError)) throw error;
+    }
+  }
+
+  return Object.fromEntries(hashes);
 }

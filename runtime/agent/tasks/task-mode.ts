@@ -1,4 +1,4 @@
-import { cacheSourceOf } from "#api/artifacts/cache-source.ts";
+import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import { hintPrefix } from "#api/logs/advice.ts";
 import { hasNoResults } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
@@ -25,7 +25,12 @@ export const taskMode: CreateRunMode = (context, attempt) => ({
     if (directory === undefined) return start(context.deps, request, signal);
 
     await context.deps.files.makeDirectory(directory);
-    const platformEnv = { ...request.platformEnv, KRUNTIME_CACHE_DIR: directory, ...cacheSourceOf(attempt.run.spec) };
+    const digest = initialInputOf(attempt.run.spec)?.ref.digest;
+    const platformEnv = {
+      ...request.platformEnv,
+      KRUNTIME_CACHE_DIR: directory,
+      ...(digest && { KRUNTIME_SOURCE_DIGEST: digest }),
+    };
     return start(context.deps, { ...request, platformEnv }, signal);
   },
   follow(control) {

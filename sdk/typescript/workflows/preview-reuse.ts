@@ -46,30 +46,29 @@ export async function previewReuse(
   return withTemporaryRuns(context, signal, async (execute) => {
     const current = await withFetchedSource(unfetched, execute);
     const [before, after] = [sourceOf(earlier), sourceOf(current)];
-    const runtimeOf = await runtimesIn(context);
+    const known = await runtimesIn(context);
+    const runtimeOf = (wanted: string) => known.find(({ metadata }) => metadata.name === wanted);
     const runtime = comparingRuntime(current, earlier, (each) => readyPodsOf(runtimeOf(each)));
-    const canCompare = runtime !== undefined && before !== undefined && after !== undefined;
-    const comparison = canCompare
-      ? await execute(runtime, comparisonSpec(before.artifact, after.artifact, { current, earlier }))
-      : undefined;
+    const spec = comparisonSpec(before?.artifact, after?.artifact, current.plan);
+    const comparison = runtime === undefined ? undefined : await execute(runtime, spec);
 
     const source = sourceChanges(before, after, comparison?.status);
-    const result = planReuse({ current, earlier, source }, context.clock.now());
+    const pair = { current, earlier, source, runtimes: known };
+    const result = planReuse(pair, context.clock.now());
     if (!result.ok) throw cannotReuse(result.message);
 
     const attempt = earlierRun.status?.attempt ?? 1;
-    const taken = takenOver({ current, earlier, source }, result, runtimeOf);
-    return { name, uid, attempt, jobs: result.jobs, changedFiles: [...source.files], ...taken };
+    return { name, uid, attempt, jobs: result.jobs, changedFiles: [], ...takenOver(pair) };
   });
 }
 
 /** A dry run needs no permission to list Runtimes. Without it, the comparison may wait for a new Pod. */
-async function runtimesIn({ client, namespace }: ClientContext): Promise<(name: string) => Runtime | undefined> {
+async function runtimesIn({ client, namespace }: ClientContext): Promise<readonly Runtime[]> {
   const list = await client
     .of(runtimes)
     .list({ namespace })
     .catch(() => undefined);
-  return (name) => list?.items.find(({ metadata }) => metadata.name === name);
+  return list?.items ?? [];
 }
 
 const readyPodsOf = (runtime: Runtime | undefined): number | undefined =>

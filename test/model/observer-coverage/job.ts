@@ -23,6 +23,10 @@ export const job: MeasuredLifecycle = {
   ],
   boundaries: {
     ...podSizes,
+    "controllers/workflow-run/job/reads.ts": {
+      reason: "The observers only pass on the record of what a job has read. No guard depends on it.",
+      tests: ["test/integration/job-reads.test.ts", "test/workflows"],
+    },
     ...each(["api/runtimes/pod-problem.ts", "api/status/action-required.ts"], {
       reason: "The pool and the scheduler write the message of a wait. The observers only decide whether to copy it.",
       tests: ["sdk/typescript/workflows/display-phase.test.ts", "test/simulation/stuck-jobs.test.ts"],
@@ -74,10 +78,6 @@ export const job: MeasuredLifecycle = {
     "api/runtimes/spec.ts": {
       "sizingOf: capacityOf(spec) ?? {}": validAmounts,
       "whyNeverFits: amountsOf(work.resources.requests) ?? {}": validAmounts,
-    },
-    "workflows/source/source-time.ts": {
-      'restoresFiles: work.task.step.uses ?? ""': "A step is a built-in action because of its `uses`.",
-      "sourceTimeOf: root.status?.jobs ?? {}": "The top-level run has the status of the needed job, or of the caller.",
     },
     "api/workflows/job-times.ts": {
       "queuedMsOf: parseTime(completionTime) ?? now": hasFinished,

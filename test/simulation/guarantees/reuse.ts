@@ -1,10 +1,12 @@
 /** Guarantees 4, 5 and 6 for a run with `spec.reuse`: which jobs it repeats, and which results it adopts. */
+
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { scriptsOf } from "#api/workflows/job-times.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { runUidOf } from "#stores/location.ts";
-import { namesFile } from "#test/workflows/source-files.ts";
+import { sourceFile } from "#test/workflows/facts.ts";
 import { uploadedFiles } from "#test/workflows/sources.ts";
 import { jsonEqual } from "#util/json.ts";
 import type { SimulatedCluster } from "../cluster.ts";
@@ -30,6 +32,8 @@ interface Reuse {
   readonly cluster: SimulatedCluster;
   readonly workflowRun: WorkflowRun;
   readonly earlier: WorkflowRun;
+  /** The files that the programs of each Run have opened, by its name. */
+  readonly opened: ReadonlyMap<string | undefined, readonly string[]>;
 }
 
 export function reuseRules(cluster: SimulatedCluster): Rule {
@@ -37,6 +41,7 @@ export function reuseRules(cluster: SimulatedCluster): Rule {
   const ended = new Map<string, WorkflowRun>();
   /** The UIDs of the Runs whose artifacts an agent has removed. */
   const swept = new Set<string | undefined>();
+  const opened = new Map<string | undefined, readonly string[]>();
 
   function checkPlan(workflowRun: WorkflowRun): void {
     const { uid = "", attempt } = workflowRun.status?.reuse ?? {};
@@ -44,7 +49,7 @@ export function reuseRules(cluster: SimulatedCluster): Rule {
     const earlier = ended.get(`${uid} ${attempt}`) ?? cluster.archive?.records.get(uid)?.workflowRun;
     if (earlier === undefined) throw new Error(`WorkflowRun ${workflowRun.metadata.name} reuses an unfinished run`);
 
-    const reuse = { cluster, workflowRun, earlier };
+    const reuse = { cluster, workflowRun, earlier, opened };
     for (const job of adoptedJobsOf(cluster, workflowRun)) checkAdopted(reuse, job);
     for (const job of jobsOf(cluster, earlier)) checkNotRepeated(reuse, job);
     for (const job of jobsOf(cluster, earlier)) checkGateDecision(reuse, job);
@@ -59,6 +64,8 @@ export function reuseRules(cluster: SimulatedCluster): Rule {
   }
 
   return {
+    start: ({ request, script }) =>
+      void opened.set(request.platformEnv?.KRUNTIME_RUN_NAME, [sourceFile, ...script.reads]),
     removeStored: (runUid) => void swept.add(runUid),
     change: onRunUpdate((workflowRun, old) => {
       const { metadata, status } = workflowRun;
@@ -110,7 +117,7 @@ function checkAdopted(reuse: Reuse, job: JobView): void {
   cluster.check("an adopted result is a valid result of the earlier run", isValid, subject, JSON.stringify(status));
 
   if (before !== undefined) {
-    const stale = staleness(reuse, before).filter((change) => change !== "the source" || !isForOtherJobs(reuse, job));
+    const stale = staleness(reuse, before);
     const changes = [...changesOf(reuse, before), ...(isExcluded ? [] : stale)];
     const isReported = changes.length === 0 || warningOf(workflowRun, id) !== undefined;
     cluster.check("a fresh run would compute an adopted result, or the plan warns", isReported, subject, `${changes}`);
@@ -123,7 +130,7 @@ function checkAdopted(reuse: Reuse, job: JobView): void {
   if (isRegular) cluster.check("a trial's result never enters a regular run", !earlier.spec.trial, subject, name);
 }
 
-/** A script can read any file, so a warning is not enough if a fresh run could stop at a gate. */
+/** A warning is not enough if a fresh run could stop at a gate. */
 function checkGateDecision(reuse: Reuse, before: JobView): void {
   const { cluster, workflowRun } = reuse;
   const { jobs } = definitionOf(cluster, workflowRun);
@@ -183,7 +190,8 @@ function checkNotRepeated(reuse: Reuse, before: JobView): void {
     isUndone(reuse, id) ||
     changesOf(reuse, before).length > 0 ||
     hasOtherDecisiveLimits(reuse, before) ||
-    (staleness(reuse, before).length > 0 && (mustBeCurrent || mayUseChangedFile(reuse, spec))) ||
+    (staleness(reuse, before).length > 0 && mustBeCurrent) ||
+    mayHaveReadChange(reuse, before) ||
     (before.key !== id && mayRepeatInstance(reuse, before)) ||
     // A run that was stopped before it had a plan can have run its cleanup jobs.
     attemptOf(workflowRun) > 1;
@@ -254,35 +262,43 @@ function readsAttempt(cluster: SimulatedCluster, job: JobSpec = {}): boolean {
   return /\b(run|job)\.attempt/.test(JSON.stringify([job, ...templatesOf(cluster, job)]));
 }
 
-/** Returns the changes that may not affect a job, but that the plan must report. */
-function staleness({ cluster, workflowRun, earlier }: Reuse, { id, spec }: JobView): string[] {
-  const [before, after] = [earlier, workflowRun].map((run) => definitionOf(cluster, run).source?.artifact?.digest);
-  const getsSource = spec.uses === undefined && spec.source !== "none";
-  const wasAdopted = jobsOf(cluster, earlier).some((job) => job.id === id && job.status.origin !== undefined);
-  return [
-    ...(getsSource && before !== after ? ["the source"] : []),
-    ...(wasAdopted ? (warningOf(earlier, id) ?? []) : []),
-  ];
+/** Returns the changes that a plan can keep a job despite, but must then report. */
+function staleness(reuse: Reuse, before: JobView): string[] {
+  const { cluster, earlier } = reuse;
+  const wasAdopted = jobsOf(cluster, earlier).some((job) => job.id === before.id && job.status.origin !== undefined);
+  const files = before.isMatrix || before.status.startTime === undefined ? [] : changedFilesOf(reuse, before);
+  return [...files, ...(wasAdopted ? (warningOf(earlier, before.id) ?? []) : [])];
 }
 
-/** If the comparison of the sources has failed, any file may have changed. */
-function mayUseChangedFile(reuse: Reuse, job: JobSpec): boolean {
-  const { status } = reuse.workflowRun;
-  const comparison = status?.jobs?.[compareJobId];
-  if (comparison !== undefined && comparison.phase !== "Succeeded") return true;
-  return status?.reuse?.changedFiles?.some((path) => usesFile(reuse, job, path)) ?? false;
+const sourcesOf = ({ cluster, workflowRun, earlier }: Reuse) =>
+  [earlier, workflowRun].map((run) => definitionOf(cluster, run).source?.artifact);
+
+/** Returns the edited files that the programs of a job have really opened, and the added and removed files. */
+function changedFilesOf(reuse: Reuse, { spec, status }: JobView): string[] {
+  if (spec.uses !== undefined || spec.source === "none" || spec.steps?.every(({ suspend }) => suspend)) return [];
+
+  const [before = {}, after = {}] = sourcesOf(reuse).map(uploadedFiles);
+  const opened = scriptsOf(status).flatMap(({ runName }) => reuse.opened.get(runName ?? "") ?? []);
+  return Object.keys({ ...before, ...after }).filter(
+    (path) => before[path] !== after[path] && (opened.includes(path) || !(path in before && path in after)),
+  );
 }
 
-/** Whether only other jobs use each of the changed files. */
-function isForOtherJobs(reuse: Reuse, { spec }: JobView): boolean {
+/** A fault can lose the record of a job, or the comparison. The instances of a matrix share their fate. */
+function mayHaveReadChange(reuse: Reuse, { id, spec }: JobView): boolean {
   const { cluster, workflowRun, earlier } = reuse;
-  const jobs = [earlier, workflowRun].flatMap((run) => Object.values(definitionOf(cluster, run).jobs));
-  const isOthers = (path: string) => !usesFile(reuse, spec, path) && jobs.some((job) => usesFile(reuse, job, path));
-  return workflowRun.status?.reuse?.changedFiles?.every(isOthers) ?? false;
-}
+  const work = jobsOf(cluster, earlier).filter((job) => job.id === id && !job.isMatrix);
+  const isCompared = workflowRun.status?.jobs?.[compareJobId]?.phase === "Succeeded";
+  const parts = [spec, definitionOf(cluster, workflowRun).env, ...templatesOf(cluster, spec)];
+  if (
+    JSON.stringify(parts).includes("configMapKeyRef") &&
+    !(isCompared && work.every(({ status }) => status.reads?.configMaps))
+  )
+    return true;
 
-function usesFile({ cluster, workflowRun, earlier }: Reuse, job: JobSpec, path: string): boolean {
-  const sources = [earlier, workflowRun].map((run) => uploadedFiles(definitionOf(cluster, run).source?.artifact));
-  const text = JSON.stringify([job, ...templatesOf(cluster, job)]).replaceAll("\\n", " ");
-  return namesFile(text, path, sources);
+  const [before, after] = sourcesOf(reuse);
+  const isInDoubt = (job: JobView) => !isCompared || job.status.reads?.source === undefined;
+  return (
+    before?.digest !== after?.digest && work.some((job) => isInDoubt(job) || changedFilesOf(reuse, job).length > 0)
+  );
 }

@@ -6,6 +6,7 @@ import { type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { editProgram } from "#test/workflows/generator/edit.ts";
 import { declaredInputs } from "#test/workflows/generator/inputs.ts";
 import { type Program, workflowOf } from "#test/workflows/generator/program.ts";
+import { sourcePath } from "#test/workflows/generator/source.ts";
 import { sourceUploader } from "#test/workflows/sources.ts";
 import type { SimulatedCluster } from "../cluster.ts";
 import { onRunUpdate } from "../guarantees/views.ts";
@@ -23,12 +24,12 @@ function pipelineOn(runtime: string): WorkflowSpec {
   const readsData = { artifacts: [{ from: "jobs.load.artifacts.data", path: "data" }] };
   return {
     inputs: declaredInputs,
-    source: { path: "first-version" },
+    source: { path: sourcePath("first-version") },
     jobs: {
-      load: job("load.py,${{ inputs.text }}", ["sim artifact data"]),
+      load: job("load.py,${{ inputs.text }}", ["sim artifact data", "sim reads rates.csv"]),
       approve: { "runs-on": runtime, steps: [{ id: "gate1plain", suspend: { duration: "1s" } }] },
       // The gate is skipped until a user edits the job that decides it.
-      inspect: job("inspect.py", []),
+      inspect: job("inspect.py", ["sim reads report.sql"]),
       review: {
         "runs-on": runtime,
         needs: ["inspect"],
@@ -38,7 +39,11 @@ function pipelineOn(runtime: string): WorkflowSpec {
       train: {
         needs: ["load"],
         strategy: { matrix: { size: [1, 2] }, "fail-fast": false },
-        ...job("train.py,${{ inputs.count }}", ["sim artifact model-${{ matrix.size }}"], readsData),
+        ...job(
+          "train.py,${{ inputs.count }}",
+          ["sim artifact model-${{ matrix.size }}", "sim reads money.py"],
+          readsData,
+        ),
       },
       report: { needs: ["approve", "load", "train"], ...job("report.py", ["sim exits 3"], readsData) },
     },

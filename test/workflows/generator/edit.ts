@@ -7,7 +7,7 @@ import { sourceFile } from "../facts.ts";
 import { dependenciesOf, needsOf } from "../interpreter/state.ts";
 import { undoesOf } from "../interpreter/undone.ts";
 import { declarationsOf } from "../interpreter/values.ts";
-import { filesOf, helperFile, pathOf } from "../source-files.ts";
+import { dataFiles, filesOf, pathOf } from "../source-files.ts";
 import { clarifyWork } from "./clear-work.ts";
 import { generateInputs } from "./inputs.ts";
 import { type Program, workflowOf } from "./program.ts";
@@ -147,18 +147,15 @@ function editInstall({ workflow, version }: Draft): void {
   if (install !== undefined) install.env = { VERSION: version };
 }
 
-/** A script contains its own label, so it names a file whose path is that label. Only such a file names the helper. */
-function editSource({ random, program, version }: Draft, { source, jobs }: WorkflowSpec): void {
+/** Usually edits a data file, which only some jobs have opened. */
+function editSource({ random, version }: Draft, { source }: WorkflowSpec): void {
   if (source?.git !== undefined) source.git.commitSHA = version;
   if (source?.path === undefined) return;
 
-  const scripts = Object.values(jobs).flatMap((job) => scriptsOf(program, job));
-  const labels = scripts.flatMap(({ run }) => /^sim output saw ([^,\n]+)/.exec(run ?? "")?.[1] ?? []);
-  const file = random.pick([helperFile, helperFile, ...oneOf(random, labels), ...random.some([sourceFile], 0.4)]);
-
+  const file = random.pick([...dataFiles, ...dataFiles, sourceFile, "notes.txt"]);
   const files = filesOf(source.path);
-  if (file !== sourceFile && file in files && random.chance(0.5)) delete files[file];
-  else files[file] = labels.includes(file) && random.chance(0.7) ? `${version}:${helperFile}` : version;
+  if (file !== sourceFile && file in files && random.chance(0.1)) delete files[file];
+  else files[file] = version;
 
   source.path = pathOf(files);
 }
@@ -183,7 +180,7 @@ function addJob({ random, workflow: { jobs }, version, runtime }: Draft): void {
   };
 }
 
-/** The gate has no approvers, and an output decides whether it asks. No script names the file that changes with it. */
+/** The gate has no approvers, and an output decides whether it asks. The job that decides may have read the edited file. */
 function addOptionalGate({ random, workflow: { jobs, source }, version, runtime }: Draft): void {
   // A job with dependencies usually runs again for another reason.
   const canDecide = (id: string) => jobs[id]?.outputs?.value !== undefined && jobs[id].needs === undefined;
@@ -204,7 +201,7 @@ function addOptionalGate({ random, workflow: { jobs, source }, version, runtime 
   ];
   Object.assign(jobs, random.pick(shapes));
 
-  if (source?.path !== undefined) source.path = pathOf({ ...filesOf(source.path), "change.sql": version });
+  if (source?.path !== undefined) source.path = pathOf({ ...filesOf(source.path), "report.sql": version });
 }
 
 const referencesTo = (id: string): RegExp => new RegExp(`\\b(needs|jobs)\\.${id}\\.`, "g");

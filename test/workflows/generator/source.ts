@@ -2,6 +2,7 @@ import type { StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowInstall } from "#api/kinds/workflow-install.ts";
 import type { RandomStream } from "#test/simulation/random-stream.ts";
 import { sourceFile } from "../facts.ts";
+import { dataFiles, pathOf } from "../source-files.ts";
 import type { Program } from "./program.ts";
 
 /** The choice takes no random number, so that recorded seeds keep their programs. */
@@ -23,7 +24,7 @@ export function addSources(random: RandomStream, program: Program): void {
   for (const [name, workflow] of Object.entries(program.workflows)) {
     if (random.chance(0.25)) continue;
 
-    workflow.source = { path: `source-of-${name}` };
+    workflow.source = { path: sourcePath(`source-of-${name}`) };
     for (const [id, job] of Object.entries(workflow.jobs)) {
       if (job.uses === undefined && random.chance(0.3)) job.source = random.pick(["none", "files"] as const);
 
@@ -40,9 +41,17 @@ export function addSources(random: RandomStream, program: Program): void {
   }
 }
 
+/** Returns the `source.path` of a folder that has the code file and all data files. */
+export const sourcePath = (code: string): string =>
+  pathOf({ [sourceFile]: code, ...Object.fromEntries(dataFiles.map((file) => [file, "first"])) });
+
 function addEdits(owner: string, steps: readonly StepSpec[] = []): void {
   for (const step of steps) {
-    if (step.run !== undefined)
-      step.run += `\nsim file ${sourceFile} edited-by-${owner}/${step.id}\nsim note ${step.id}`;
+    if (step.run === undefined) continue;
+
+    // This choice takes no random number either.
+    const read = dataFiles[step.run.length % (dataFiles.length + 1)];
+    step.run += `\nsim file ${sourceFile} edited-by-${owner}/${step.id}\nsim note ${step.id}`;
+    if (read !== undefined) step.run += `\nsim reads ${read}`;
   }
 }

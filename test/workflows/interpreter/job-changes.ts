@@ -9,9 +9,9 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { jsonEqual } from "#util/json.ts";
 import { sourceFile } from "../facts.ts";
 import type { Program } from "../generator/program.ts";
-import { filesOf, namesFile } from "../source-files.ts";
+import { filesOf } from "../source-files.ts";
 import { isCacheSave } from "./caches.ts";
-import { type JobResult, neverRan, required, type StoredRun } from "./state.ts";
+import { isUnfinished, type JobResult, neverRan, required, type StoredRun } from "./state.ts";
 import { declarationsOf } from "./values.ts";
 
 /** A run, and the definitions that it uses. */
@@ -25,10 +25,6 @@ export interface JobChanges {
   readonly causes: readonly string[];
   /** The matrix or an input of it has changed, so its instances must be matched. */
   readonly hasNewMatrix: boolean;
-  /** A file of the job's source has changed, whether or not the job uses it. */
-  readonly hasChangedFiles: boolean;
-  /** One of those files is used by no job. */
-  readonly hasUnusedFiles: boolean;
 }
 
 const limitKeys = ["timeout", "timeout-minutes", "retry", "resources"];
@@ -88,12 +84,21 @@ function changedFiles(old: StoredRun, current: StoredRun): string[] | undefined 
   return before && after && Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path]);
 }
 
-/** Uploaded sources are compared on the Runtime of a job that gets the source, and gates need no Runtime. */
-export function needsComparison(old: StoredRun, current: StoredRun): boolean {
-  const { source, jobs } = current.workflow;
-  const readers = Object.values(jobs).filter((job) => getsSource(job) && !job.steps?.every(({ suspend }) => suspend));
-  return Boolean(changedFiles(old, current)?.length) && (source?.git !== undefined || readers.length > 0);
+/** Sources and ConfigMaps are compared on the Runtime of a job that reads them, and gates need no Runtime. */
+export function needsComparison(old: StoredRun, version: Version): boolean {
+  const { source, jobs } = version.run.workflow;
+  if (Object.keys(jobs).some((id) => readsConfigMap(version, id))) return true;
+
+  const readers = Object.values(jobs).filter((job) => getsSource(job) && !hasOnlyGates(job));
+  return Boolean(changedFiles(old, version.run)?.length) && (source?.git !== undefined || readers.length > 0);
 }
+
+const hasOnlyGates = ({ steps }: JobSpec): boolean => steps?.every(({ suspend }) => suspend) ?? false;
+
+/** The generated ConfigMaps never change, so they matter only to a job that has no record. */
+const readsConfigMap = (version: Version, id: string): boolean =>
+  !hasOnlyGates(required(version.run.workflow.jobs[id])) &&
+  JSON.stringify([ownPartsOf(version, id), usedPartsOf(version, id)]).includes("configMapKeyRef");
 
 function knownChanges(old: StoredRun, current: StoredRun): string[] | undefined {
   const files = changedFiles(old, current);
@@ -109,11 +114,18 @@ function callsChangedBranch(old: Version, { program, run }: Version, job: JobSpe
   );
 }
 
-function uses(version: Version, id: string, path: string, sources: readonly Record<string, string>[]): boolean {
-  if (!getsSource(required(version.run.workflow.jobs[id]))) return false;
+/** Follows "Changed files". An unfinished instance runs anyway, so its files do not count for the others. */
+function usesChangedFile(old: Version, { run }: Version, id: string, result: JobResult): boolean {
+  const job = required(run.workflow.jobs[id]);
+  const work = result.instances?.filter((instance) => !isUnfinished(instance)) ?? [result];
+  const results = work.filter((each) => !neverRan(each));
+  if (!getsSource(job) || hasOnlyGates(job) || results.length === 0) return false;
 
-  const text = JSON.stringify([ownPartsOf(version, id), usedPartsOf(version, id)]).replaceAll("\\n", " ");
-  return namesFile(text, path, sources);
+  const [before = {}, after = {}] = [old.run, run].map(sourceFilesOf);
+  const installs = old.run.workflow.source?.install !== undefined && job.source === undefined;
+  const isUsed = (path: string) =>
+    !(path in before && path in after) || installs || results.some(({ opened }) => opened?.includes(path) ?? true);
+  return knownChanges(old.run, run)?.some(isUsed) ?? true;
 }
 
 export function changesOf(old: Version, current: Version, id: string, result: JobResult): JobChanges {
@@ -130,12 +142,6 @@ export function changesOf(old: Version, current: Version, id: string, result: Jo
   const changedInputs = inputs.filter((name) => current.run.inputs[name] !== old.run.inputs[name]);
   const readsChangedInput = (text: string) => changedInputs.some((name) => text.includes(`inputs.${name}`));
   const reads = (name: string) => (own + used).includes(name);
-  const files = getsSource(job) && !neverRan(result) ? knownChanges(old.run, current.run) : [];
-  const sources = [old, current].map(({ run }) => sourceFilesOf(run) ?? {});
-  const isUsed = (path: string) =>
-    [old, current].some((version) =>
-      Object.keys(version.run.workflow.jobs).some((id) => uses(version, id, path, sources)),
-    );
 
   const cases = {
     definition:
@@ -147,14 +153,12 @@ export function changesOf(old: Version, current: Version, id: string, result: Jo
     "run name": reads("run.name"),
     commit: own.includes("run.commit") && current.run.git.commit !== old.run.git.commit,
     attempt: (reads("run.attempt") || reads("job.attempt")) && attempts.some((attempt) => attempt !== 1),
-    "used file": files?.some((path) => uses(current, id, path, sources)) ?? true,
+    "used file": usesChangedFile(old, current, id, result),
   };
   return {
     causes: Object.entries(cases).flatMap(([cause, applies]) => (applies ? cause : [])),
     hasNewMatrix:
       readsChangedInput(matrix) ||
       !jsonEqual(withoutLimits(strategy ?? {}), withoutLimits(old.run.workflow.jobs[id]?.strategy ?? {})),
-    hasChangedFiles: files?.length !== 0,
-    hasUnusedFiles: !files?.every(isUsed),
   };
 }

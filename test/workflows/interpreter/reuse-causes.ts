@@ -61,8 +61,7 @@ function addOwnCauses({ whole, partial, warned }: Causes, current: Version, earl
   if (result === undefined || result.isLeftOut) return void whole.set(id, "new or left out");
 
   const changes = changesOf(earlier, current, id, result);
-  const affectsApproval = () => precedesApprovers(current, id) || canSwitchGate(program, run.workflow, id);
-  if (needsWarning(changes, result) || (changes.hasChangedFiles && affectsApproval())) warned.add(id);
+  if (needsWarning(changes, result)) warned.add(id);
 
   const change = changes.causes[0] ?? (warned.has(id) && precedesApprovers(current, id) && "precedes approvers");
   const skipsGate = neverRan(result) && leadsToGate(current, id);
@@ -81,9 +80,9 @@ function addOwnCauses({ whole, partial, warned }: Causes, current: Version, earl
   if (hasBegun(run, id)) whole.set(id, "begun before the plan");
 }
 
-function needsWarning({ causes, hasUnusedFiles }: JobChanges, result: JobResult): boolean {
+function needsWarning({ causes }: JobChanges, result: JobResult): boolean {
   const isInherited = [result, ...(result.instances ?? [])].some(({ hasWarning }) => hasWarning);
-  return causes.length > 0 || hasUnusedFiles || isInherited;
+  return causes.length > 0 || isInherited;
 }
 
 const leadsToGate = ({ program, run: { workflow } }: Version, id: string): boolean =>

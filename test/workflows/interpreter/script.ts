@@ -28,7 +28,7 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     yield* moveIfReplaced(scope);
     if (isCancelled()) return { phase: "Cancelled" };
 
-    const { program, outputs, variables, artifacts, files } = readScript(text, env, { runUid: "", attempt });
+    const { program, outputs, variables, artifacts, files, reads } = readScript(text, env, { runUid: "", attempt });
     Object.assign(workspace.variables, variables);
     const { saw = "" } = outputs;
     if (step.id?.startsWith("post-")) applied.add("step: saves a cache");
@@ -36,6 +36,7 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     const found = { code: workspace.files[sourceFile], note: workspace.files[noteFile] };
     executions.push(step.uses ? required(step.id) : describeExecution(saw, downloads, found));
     Object.assign(workspace.files, files);
+    workspace.opened = [...(workspace.opened ?? []), sourceFile, ...reads];
     const { phase, causes } = yield* waitForExit(scope, step, program);
     yield time.latency();
     if (phase !== "Failed" || attempt >= (step.retry?.attempts ?? 1) || !retryApplies(step.retry, causes)) {

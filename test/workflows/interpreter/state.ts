@@ -57,6 +57,8 @@ export interface JobResult extends Result {
   /** A concurrency group replaced the job, an instance or the called work, before any other request to stop. */
   readonly isSuperseded?: boolean;
   readonly hasBatch?: boolean;
+  /** The files of the source that the job has opened. Undefined if there is no record. */
+  readonly opened?: readonly string[] | undefined;
   /** The attempt of the run in which the job got its result. */
   readonly runAttempt?: number;
   /** The number of the run in which an adopted job ran. */
@@ -155,6 +157,8 @@ export interface Workspace {
   /** The contents of the files in the working directory, by path. */
   readonly files: Strings;
   readonly packages: readonly string[];
+  /** The files that scripts have opened. Undefined until a script has started. */
+  opened?: readonly string[];
   isPodStarting: boolean;
   /** Whether the job is on a Pod that has replaced the original Pods. */
   hasNewPod?: boolean;

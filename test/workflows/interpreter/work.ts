@@ -9,7 +9,7 @@ import { renderEnv } from "./env.ts";
 import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
 import { argumentsOf } from "./passed-artifacts.ts";
 import { downloadsOf, findDownloads } from "./script.ts";
-import { canStartWork, type JobResult, newRunState, type RunState, required } from "./state.ts";
+import { canStartWork, type JobResult, newRunState, type RunState, required, type Workspace } from "./state.ts";
 import { runSteps } from "./steps.ts";
 import { allOf, anyOf, type Predicate, type Task, timeoutOf } from "./timeline.ts";
 import { undoesOf } from "./undone.ts";
@@ -66,7 +66,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
 
   const kept = run.continuedJobs.get(instance.key);
   run.continuedJobs.delete(instance.key);
-  const workspace = kept?.workspace ?? {
+  const workspace: Workspace = kept?.workspace ?? {
     variables: {},
     artifacts: {},
     files: initialFiles(run, job),
@@ -95,6 +95,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     ...withOutputs(result.phase, job.outputs, result.contexts),
     workspace,
     artifacts: workspace.artifacts,
+    opened: hasTimedOut() ? undefined : workspace.opened,
   };
 }
 
@@ -175,7 +176,9 @@ function* runBatch({ run, job, key, isCancelled }: Instance, batch: JobBatch, en
   }
 
   const finished = isCancelled() ? run.time.drawFinished(items) : items;
+  // The simulated items open no file.
+  const opened = finished.length > 0 ? [] : undefined;
   const failed = finished.filter(failsAlways).length;
   const outputs = { succeeded: `${finished.length - failed}`, failed: `${failed}` };
-  return { phase: isCancelled() ? "Cancelled" : failed > 0 ? "Failed" : "Succeeded", outputs, hasBatch: true };
+  return { phase: isCancelled() ? "Cancelled" : failed > 0 ? "Failed" : "Succeeded", outputs, hasBatch: true, opened };
 }

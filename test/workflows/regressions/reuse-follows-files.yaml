@@ -1,9 +1,9 @@
-# The helper belongs to job b, through the file that b names. Job a is kept without a warning, until a file has no user.
+# Only job b has opened the edited file. Job a is kept, until a file is added.
 program:
   actions: {}
   workflows:
     flow:
-      source: { path: "first flow/b/script1=v1:helper.py helper.py=v1" }
+      source: { path: "first rates.csv=v1" }
       jobs:
         a:
           runs-on: bash
@@ -12,17 +12,17 @@ program:
         b:
           runs-on: bash
           steps:
-            - { id: script1, run: sim output saw flow/b/script1 }
+            - { id: script1, run: "sim output saw flow/b/script1\nsim reads rates.csv" }
   run:
     workflowRef: { name: flow }
 attempts:
   - {}
 continuations:
   - edits:
-      - { path: workflows/flow/source/path, to: "first flow/b/script1=v1:helper.py helper.py=v2" }
+      - { path: workflows/flow/source/path, to: "first rates.csv=v2" }
     reuse: {}
     attempts: [{}]
   - edits:
-      - { path: workflows/flow/source/path, to: "first flow/b/script1=v1:helper.py helper.py=v3 notes=v3" }
+      - { path: workflows/flow/source/path, to: "first rates.csv=v2 notes=v3" }
     reuse: {}
     attempts: [{}]

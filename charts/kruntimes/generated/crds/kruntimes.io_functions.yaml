@@ -364,7 +364,7 @@ spec:
                                       minLength: 1
                                       maxLength: 4096
                                 compareInputs:
-                                  description: If true, compares the two directories in `artifactInputs`, instead of running a program. The output `count` has the number of files that differ. If there are at most 100, the output `paths` lists them as JSON. The variable `COMPARE_USES` and the output `uses` are internal to runs that reuse results.
+                                  description: If true, compares the two directories in `artifactInputs`, instead of running a program. The output `count` has the number of files that differ. If there are at most 100, the output `paths` lists them as JSON. The other outputs and the variable `COMPARE_CONFIG_MAPS`, which makes the directories optional, are internal to runs that reuse results.
                                   type: boolean
                                 cache:
                                   description: Lets the program use the namespace's caches in the Runtime's artifact store. The controller sets this field for the steps of workflows. If the Runtime keeps caches, the program gets the variable `KRUNTIME_CACHE_DIR`.

@@ -1348,7 +1348,7 @@ spec:
                       type: integer
                       minimum: 1
                     comparedOn:
-                      description: Runtime that compares the sources of the two runs, if they can differ.
+                      description: Runtime that compares the sources and ConfigMap values, if they can differ.
                       type: string
                       pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
@@ -1361,6 +1361,9 @@ spec:
                       items:
                         type: string
                         maxLength: 4096
+                    sameSource:
+                      description: True if both runs have the same source.
+                      type: boolean
                     jobs:
                       description: Why each job runs or is kept. It is set when the sources have been compared.
                       type: array
@@ -1420,7 +1423,7 @@ spec:
                         type: string
                         maxLength: 253
                     packages:
-                      description: Set if kept jobs may have run with other package versions.
+                      description: Only runs of 0.6.0 and earlier releases have this field.
                       type: string
                       maxLength: 512
                     confirmed:
@@ -2017,6 +2020,32 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 64
+                      reads:
+                        description: What the programs have read. The format is internal to kruntimes.
+                        type: object
+                        properties:
+                          source:
+                            description: The files of the source that were opened. If it is not set, any file may have been opened.
+                            type: object
+                            required:
+                              - listing
+                              - opened
+                            properties:
+                              listing:
+                                description: Hash of the sorted paths of the source's files.
+                                type: string
+                                maxLength: 16
+                              opened:
+                                description: Positions of the opened files in that list. A set with many ranges is compressed.
+                                type: string
+                                maxLength: 8192
+                          configMaps:
+                            description: Hashes of the ConfigMap values that were used, by `NAME/KEY`.
+                            type: object
+                            maxProperties: 64
+                            additionalProperties:
+                              type: string
+                              maxLength: 16
                       skippedBy:
                         description: Authenticated user who skipped the job with a Skip action. Not set if the user is unknown.
                         type: string

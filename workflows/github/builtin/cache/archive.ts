@@ -18,7 +18,6 @@ import { normalize, relative, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createZstdCompress, createZstdDecompress } from "node:zlib";
 import { Header, type Parser, Pax, ReadEntry, UnpackSync } from "tar";
-import type { CacheSource } from "#api/artifacts/cache-source.ts";
 import { collecting } from "#util/garbage-collection.ts";
 import { isInside } from "#util/paths.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
@@ -44,18 +43,12 @@ export function versionOf(context: BuiltInContext, patterns: string): string {
   return digest(`${GITHUB_REPOSITORY || RUNNER_SOURCE} ${portable.join("\n")}`);
 }
 
-/** The digest of the job's source comes last, because `Relocation` reads the paths by their positions. */
-function commentOf(context: BuiltInContext): string {
-  const { KRUNTIME_SOURCE_DIGEST: source }: CacheSource = context.env();
-  return [originOf(context.directories), ...(source ? [source] : [])].join(" ");
-}
-
 /**
- * A run with other code may have saved the cache since this run began. Its files must be older than the source of every
- * job that they can reach, or `make` would miss the edit. No source is older than its run.
+ * Another job may have saved the cache since this job got its source. Its files must be older than the source, or `make`
+ * would miss an edit, and would not open the files that its result depends on. No source is older than its run.
  */
 function keepOlderThanSource(entry: ReadEntry, digest?: string, runCreationTime?: string): void {
-  if (!digest || !runCreationTime || entry.globalExtended?.comment?.endsWith(` ${digest}`)) return;
+  if (!digest || !runCreationTime) return;
 
   const latest = new Date(Date.parse(runCreationTime) - 1000);
   if (entry.mtime !== undefined && entry.mtime > latest) entry.mtime = latest;
@@ -78,7 +71,7 @@ export async function pack(
   if (matches.length === 0) return false;
 
   function* blocks(): Generator<Buffer> {
-    yield new Pax({ comment: commentOf(context) }, true).encode();
+    yield new Pax({ comment: originOf(context.directories) }, true).encode();
     for (const path of withoutNested(matches.map(({ path }) => path))) yield* blocksOf(context, path);
     yield Buffer.alloc(2 * blockSize);
   }
@@ -159,7 +152,7 @@ async function* batched(chunks: Iterable<Buffer>): AsyncGenerator<Buffer> {
 
 /** Files are written synchronously, which is several times faster for many small files. */
 export async function unpack(context: BuiltInContext, file: string, { isCompressed = false } = {}): Promise<void> {
-  const { KRUNTIME_SOURCE_DIGEST: source }: CacheSource = context.env();
+  const { KRUNTIME_SOURCE_DIGEST: source } = context.env();
   let relocation: Relocation | undefined;
   const unpacker = new UnpackSync({
     cwd: context.directories.workspace,
