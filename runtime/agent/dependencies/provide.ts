@@ -46,6 +46,7 @@ export async function providePackages(
     const artifact = initialInputOf(run.spec)?.ref;
     if (artifact === undefined) throw new InstallFailedError("spec.install requires an initial artifact input");
 
+    attempt.packageFiles = new Set();
     const provided = await provideFor({
       ...context,
       attempt,
@@ -65,6 +66,7 @@ export async function providePackages(
     attempt.missingCommandAdvice = provided?.missingCommandAdvice;
     return provided === undefined ? base : withPackages(base, provided);
   } catch (error) {
+    attempt.packageFiles = undefined;
     if (error instanceof FencedError) return { type: "FENCED" };
 
     const reason = signal.aborted ? undefined : installFailureReason(error);

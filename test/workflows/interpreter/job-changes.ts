@@ -122,9 +122,8 @@ function usesChangedFile(old: Version, { run }: Version, id: string, result: Job
   if (!getsSource(job) || hasOnlyGates(job) || results.length === 0) return false;
 
   const [before = {}, after = {}] = [old.run, run].map(sourceFilesOf);
-  const installs = old.run.workflow.source?.install !== undefined && job.source === undefined;
   const isUsed = (path: string) =>
-    !(path in before && path in after) || installs || results.some(({ opened }) => opened?.includes(path) ?? true);
+    !(path in before && path in after) || results.some(({ opened }) => opened?.includes(path) ?? true);
   return knownChanges(old.run, run)?.some(isUsed) ?? true;
 }
 

@@ -1,7 +1,9 @@
 /** Lets the project's tool install the third-party packages into a shared installation. */
+
 import { sha256 } from "#util/hash.ts";
 import type { InstallContext } from "../context.ts";
 import { InstallFailedError } from "../errors.ts";
+import { copiedPaths, notePackageFiles } from "../package-files.ts";
 import { type InstallerFiles, stageFiles, writeFiles } from "../source.ts";
 import { helperCommand, throughMirror, yarnProxyCommand } from "./helper.ts";
 import { inFolder } from "./packages.ts";
@@ -55,6 +57,7 @@ function install({ context, plan, toolchain }: NodeProject, selection: Selection
     tool,
   };
 
+  notePackageFiles(context, copiedPaths(staged));
   return obtainWith(context, request, async ({ directory, scratch }, run) => {
     await stageFiles(files, context.source, staged, `${directory}/project`);
     await writeFiles(files, toolSettings(plan, context.variables.env, scratch), scratch);

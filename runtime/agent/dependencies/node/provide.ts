@@ -1,7 +1,9 @@
 /** Gives a job or a function the packages of its Node.js project. */
+
 import { readShared, replaceShared } from "../../sharing/shared-files.ts";
 import type { InstallContext, Provided } from "../context.ts";
 import { obtain } from "../obtain.ts";
+import { notePackageFiles, recordingTexts } from "../package-files.ts";
 import { type NodeProject, obtainPackages } from "./installation.ts";
 import { inFolder } from "./packages.ts";
 import { type NodePlan, planNode, warningsOf } from "./plan.ts";
@@ -12,11 +14,16 @@ export async function provideNode(context: InstallContext): Promise<Provided | u
   const { pools, source, install, isFunction, directory } = context;
   const settings = (install.env ?? []).filter(({ name }) => /^(p?npm_config|yarn|bun|node)_/i.test(name));
   const options = { file: install.file, isFunction, settings: settings.flatMap(({ value }) => value ?? []) };
-  const plan = await pools.packages.remember(`node-plan ${source.digest} ${JSON.stringify(options)}`, async () =>
-    planNode(await source.read(), options),
+  const { plan, texts } = await pools.packages.remember(
+    `node-plan ${source.digest} ${JSON.stringify(options)}`,
+    async () => {
+      const texts: string[] = [];
+      return { plan: planNode(recordingTexts(await source.read(), texts), options), texts };
+    },
   );
   if (plan === undefined) return undefined;
 
+  notePackageFiles(context, texts);
   const toolchain = await toolchainFor(context, plan);
   const project = { context, plan: toolchain.ignoresScripts ? { ...plan, scripts: [] } : plan, toolchain };
   const copy = isFunction ? await provideToFunction(project) : await provideToJob(project);

@@ -1,4 +1,5 @@
 /** Builds the project's own packages, if possible without the package index. */
+import { observeBuild } from "../package-files.ts";
 import { writeFiles } from "../source.ts";
 import { obtainBuildRequirements } from "./build-requirements.ts";
 import { type OwnDetails, unknownVersion } from "./own-plan.ts";
@@ -38,6 +39,7 @@ export async function buildOwnPackages(
   await deps.files.remove(python.project);
   await deps.files.makeDirectory(python.project);
   await source.unpack(python.project);
+  await observeBuild(context, python.project);
   await deps.files.writeFile(`${python.directory}/${localPackagesFile}`, Buffer.from("[]"));
 
   const env = Object.fromEntries(versionVariables.map((name) => [name, unknownVersion]));

@@ -1,7 +1,9 @@
 /** Installs the project's own packages, once for each source, into an environment that has nothing else. */
+
 import { posix } from "node:path";
 import { readShared } from "../../sharing/shared-files.ts";
 import { obtain } from "../obtain.ts";
+import { noteBuildFiles, notePackageFiles, recordBuild } from "../package-files.ts";
 import { writeFiles } from "../source.ts";
 import { allVersionVariables, scmVariable } from "./build-system.ts";
 import { identityOf } from "./interpreter.ts";
@@ -30,6 +32,8 @@ export async function obtainOwnPackages(context: OwnContext): Promise<Sealed | u
     memory.failure = firstLineOf(error);
   }
 
+  // The build that has failed left no list of its files.
+  notePackageFiles(context, undefined);
   const unbuilt = await obtainWith(context, "unbuilt", (python) => installUnbuilt(context, python).then(() => []));
   return { ...unbuilt, notes: [unbuiltNote(memory.failure ?? "")] };
 }
@@ -53,12 +57,13 @@ async function obtainWith(
     inputs: ["python project", identityOf(interpreter), source.digest, plan.own, plan.pipOptions, usesTool, variant],
     async fill(installer) {
       const python = new PythonInstaller(context, installer);
-      const notes = await fill(python);
+      const notes = await recordBuild(context, python, () => fill(python));
       await addProjectPath(context, python);
       await addArchivalFiles(context, python);
       await python.seal({ usesTool, notes });
     },
   });
+  await noteBuildFiles(context, installation);
   return readSealed(deps.files, installation);
 }
 

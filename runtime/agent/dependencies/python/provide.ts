@@ -1,9 +1,11 @@
 /** Gives a program a virtual environment with the third-party packages and the project's own packages. */
+
 import { posix } from "node:path";
 import { sha256 } from "#util/hash.ts";
 import { stableJson } from "#util/json.ts";
 import type { InstallContext, Provided } from "../context.ts";
 import { InstallFailedError } from "../errors.ts";
+import { copiedPaths, notePackageFiles, recordingTexts } from "../package-files.ts";
 import type { Project } from "../project.ts";
 import { scmVariable } from "./build-system.ts";
 import { type Layers, obtainDefaultGroups } from "./default-groups.ts";
@@ -25,6 +27,8 @@ import { obtainTool, obtainUvWrapper } from "./tool.ts";
 interface Prepared extends Pick<PythonContext, "interpreter" | "plan"> {
   readonly details: OwnDetails;
   readonly groupDetails: OwnDetails | undefined;
+  /** The files that the planner has read, and those that the installers see. */
+  readonly inputFiles: readonly string[];
 }
 
 interface Base {
@@ -47,6 +51,7 @@ export async function providePython(request: InstallContext): Promise<Provided |
   const prepared = await pools.packages.remember(`python plan ${key}`, () => prepare(request));
   if (prepared === undefined) return undefined;
 
+  notePackageFiles(request, prepared.inputFiles);
   const context = { ...request, ...prepared };
   const { packages, own, tool } = await obtainBase(context);
   const commands = await obtainCommands(context, tool);
@@ -62,7 +67,8 @@ export async function providePython(request: InstallContext): Promise<Provided |
 
 async function prepare(context: InstallContext): Promise<Prepared | undefined> {
   const { source, install, isFunction, variables } = context;
-  const project = await source.read();
+  const texts: string[] = [];
+  const project = recordingTexts(await source.read(), texts);
   const location = locate(project, install);
   if (location === undefined && isFunction) return undefined;
   if (location === undefined && [...(install.groups ?? []), ...(install.extras ?? [])].length > 0) {
@@ -86,6 +92,13 @@ async function prepare(context: InstallContext): Promise<Prepared | undefined> {
     plan,
     details: ownDetails(project, plan.directory, plan.own),
     groupDetails: withGroups && ownDetails(project, withGroups.directory, withGroups.own),
+    // This comes last, because the details read further files.
+    inputFiles: [
+      ...texts,
+      ...[plan, withGroups]
+        .flatMap((each) => [each?.files, each?.fallback?.files, each?.own.indexFiles])
+        .flatMap(copiedPaths),
+    ],
   };
 }
 
