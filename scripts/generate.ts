@@ -15,6 +15,7 @@ import { renderSchema } from "./generate-schema.ts";
 import { renderVersions } from "./generate-versions.ts";
 import { programOwners, renderWorkerPrograms } from "./generate-worker-programs.ts";
 import { renderPathCounts } from "./statecharts/path-counts.ts";
+import { renderRerunTable } from "./statecharts/rerun-table.ts";
 import { renderAll as renderStatecharts } from "./statecharts.ts";
 
 /** File contents by path, relative to the repository root. */
@@ -33,6 +34,7 @@ const generators: readonly Generator[] = [
   { render: renderReference, folders: ["docs/reference"] },
   { render: renderStatecharts, folders: ["docs/statecharts"] },
   { render: renderPathCounts, folders: [] },
+  { render: renderRerunTable, folders: [] },
   { render: renderPlots, folders: ["docs/operations/plots"] },
   { render: generatedProtoFiles, folders: ["runtime/proto/gen"] },
   { render: renderPythonClient, folders: [] },

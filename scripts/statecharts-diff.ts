@@ -7,6 +7,7 @@ import { Command } from "commander";
 import { compareStatecharts } from "./statecharts-diff/compare.ts";
 import { changedFiles } from "./statecharts-diff/compare-sources.ts";
 import { otherFilesSection, report } from "./statecharts-diff/report.ts";
+import { rerunSection } from "./statecharts-diff/rerun-rules.ts";
 import { loadRevision, mergeBase, RevisionError } from "./statecharts-diff/revision.ts";
 import { SituationLoader } from "./statecharts-diff/situations.ts";
 
@@ -29,6 +30,7 @@ export async function* diffRevisions(root: string, base: string, head?: string):
 
   using situations = new SituationLoader(root, head);
   yield* report(compareStatecharts(before.statecharts, after.statecharts), name, situations);
+  yield* rerunSection(before.planner, after.planner);
   yield* otherFilesSection(changedFiles(before.tree, after.tree));
 }
 

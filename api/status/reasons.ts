@@ -25,7 +25,7 @@ const failures = {
   ],
   InstallFailed: [
     "The dependencies could not be installed.",
-    "The message ends with the installer's output, and the Run's log has all of it. Check the names and versions of the packages, that the Runtime's image has pip or npm, and that the Pod can reach the package index.",
+    "The message names the cause, and the Run's log has the installer's whole output. If a package was not found, check its name and version, that the Runtime's image has pip or npm, and that the Pod can reach the package index.",
   ],
   ExitNonZero: ["The program exited with a non-zero exit code.", "Read the Run's logs."],
   OutOfMemory: [

@@ -306,7 +306,7 @@ test.each([
   ["{suspend: {approvers: }}", 2, "suspend.approvers: this key is empty"],
   ["{suspend: {approvers: {users: , excludeSubmitter: true}}}", 2, "approvers.users: this key is empty"],
   ["{suspend: {message: }, retry: }", 0, ""],
-  ["{name: ask, if: failure(), suspend: {}}\n        - {if: failure(), uses: elsewhere}", 0, 'gate "ask" is rejected'],
+  ["{name: ask, if: failure(), suspend: {}}\n        - {if: failure(), run: restore}", 2, "is approved or rejected"],
 ])("the gate %j", async (steps, code, message) => {
   const text = joined(runtime, workflow.replace("{name: make, run: make}", steps));
   expect(await lint({ "ci.yaml": text })).toMatchObject({ code, out: expect.stringContaining(message) });

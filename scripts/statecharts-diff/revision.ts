@@ -17,8 +17,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseSync, Visitor } from "rolldown/utils";
 import type { Lifecycle } from "#machines/index.ts";
+import type { Rule } from "#machines/rerun/rules.ts";
 import type { Walk } from "#test/model/samples/samples.ts";
 import { CodeReader } from "./code.ts";
+import { type Planner, rerunSamplesFile } from "./rerun-rules.ts";
 import { SourceTree } from "./source-tree.ts";
 import { readStatechart, type Samples, type Statechart, sourceKey } from "./statechart.ts";
 
@@ -29,6 +31,8 @@ export interface Revision {
   readonly directory: string;
   /** Empty if the revision has no `machines/index.ts`. */
   readonly statecharts: readonly Statechart[];
+  /** Absent if the revision has no `machines/rerun/`. */
+  readonly planner?: Planner | undefined;
   readonly tree: SourceTree;
   /** Deletes the directory. The statecharts remain usable. */
   close(): void;
@@ -100,7 +104,7 @@ export function loadRevision(root: string, ref?: string): Revision {
     const statecharts = loadLifecycles(join(directory, "machines")).map((lifecycle) =>
       readStatechart(lifecycle.name, lifecycle.machine, loadSamples(directory, lifecycle), reader),
     );
-    return { directory, statecharts, tree, close };
+    return { directory, statecharts, planner: loadPlanner(directory, reader), tree, close };
   } catch (cause) {
     close();
     const why = String(cause).replaceAll(`${directory}/`, "");
@@ -131,6 +135,18 @@ function machineFiles(directory: string): string[] {
 /** Imports the `index.ts` of a copy of `machines/`. */
 export function loadLifecycles(folder: string): readonly Lifecycle[] {
   return require(join(folder, "index.ts")).lifecycles;
+}
+
+function loadPlanner(directory: string, reader: CodeReader): Planner | undefined {
+  const load = (file: string) => require(join(directory, file));
+  if (!existsSync(join(directory, "machines/rerun"))) return undefined;
+
+  const rules: readonly Rule[] = load("machines/rerun/rules.ts").rerunRules;
+  return {
+    rules: rules.map((rule) => ({ ...rule, code: reader.read(rule.matches) })),
+    plan: load("machines/rerun/plan.ts").planRerun,
+    samples: load(rerunSamplesFile).rerunSamples,
+  };
 }
 
 function copyWorkingTree(root: string, directory: string): void {

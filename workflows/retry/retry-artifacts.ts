@@ -6,7 +6,7 @@ import { artifactUses } from "../artifacts/artifact-uses.ts";
 import { isFromJob } from "../compile/references.ts";
 import { artifactsUsedBy, type JobPlan, type WorkflowPlan } from "../plan.ts";
 import { memberOf } from "../values/values.ts";
-import { hasWorkLeft, instanceKeys, neverRan, type RetrySet } from "./retry-set.ts";
+import { hasWorkLeft, instanceKeys, neverRan, type RetrySet } from "./job-work.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 

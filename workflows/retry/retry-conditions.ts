@@ -1,5 +1,6 @@
 /** Determines what the `if` of a finished job means for a Retry. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { Reopens } from "#machines/rerun/facts.ts";
 import { evaluateCondition } from "../expressions/evaluate.ts";
 import { conditionUsesOutputs } from "../inputs/input-use.ts";
 import type { JobPlan, RunValues } from "../plan.ts";
@@ -64,15 +65,13 @@ export function wouldRun(
 /**
  * Whether the failure of a dependency would keep a job from running, but its cancellation might not, as with
  * `!failure()`.
- *
- * @param reopened the jobs that get a new result
  */
 export function toleratesCancellationOf(
   job: JobPlan,
   dependency: string,
   jobs: Jobs,
   values: RunValues,
-  reopened: ReadonlyMap<string, unknown>,
+  reopens: Reopens,
 ): boolean {
   if (job.if?.asksStatus !== true) return false;
 
@@ -81,12 +80,12 @@ export function toleratesCancellationOf(
   const runsAfter = (phase: JobStatus["phase"]) =>
     wouldRun(job, withoutReasons, values, (id) => {
       if (id === dependency) return phase;
-      return reopened.has(id) ? "Succeeded" : undefined;
+      return reopens(id) ? "Succeeded" : undefined;
     });
   if (runsAfter("Failed")) return false;
 
   // The outputs of the new attempt are unknown, so they might make the condition true.
-  const reopenedNeeds = job.needs.filter((id) => reopened.has(id));
+  const reopenedNeeds = job.needs.filter(reopens);
   return runsAfter("Cancelled") || runsAfter("Skipped") || conditionUsesOutputs(job, reopenedNeeds);
 }
 

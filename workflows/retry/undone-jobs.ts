@@ -1,5 +1,7 @@
-/** Finds the jobs whose work a later job has reversed, and that the next attempt of the run needs again. */
+/** Finds the jobs whose work a later job has reversed, or may have reversed. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { CleanupFacts } from "#machines/rerun/facts.ts";
+import { neededAgain } from "#machines/rerun/graph.ts";
 import { parseTime } from "#util/time.ts";
 import { parseCondition, type Situation, truthIn } from "../expressions/partial.ts";
 import type { JobPlan, RunValues, WorkflowPlan } from "../plan.ts";
@@ -8,25 +10,12 @@ import { wouldRun } from "./retry-conditions.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 
-export interface UndoContext {
+export interface LastAttempt {
   readonly plan: WorkflowPlan;
   /** The statuses of the last attempt. */
   readonly jobs: Jobs;
   /** The values that expressions see in the new attempt. */
   readonly values: RunValues;
-  /** The jobs that get a new result. */
-  readonly set: ReadonlyMap<string, unknown>;
-  /** The jobs of the set in which nothing runs, because a Skip supplies their result. */
-  readonly skipped?: ReadonlySet<string>;
-}
-
-/** Returns the jobs that the new attempt must repeat, because a job that names them in `undoes` has run. */
-export function undoneJobs(context: UndoContext): string[] {
-  return [...context.plan.jobs.values()].flatMap((cleanup) => {
-    const { id, undoes } = cleanup;
-    if (undoes === undefined || context.skipped?.has(id)) return [];
-    return neededAgain(cleanup, context).filter((other) => undoes.includes(other));
-  });
 }
 
 const unsuccessfulEnds: readonly Situation[] = [
@@ -42,15 +31,16 @@ export function mayUndoAnything({ undoes, if: condition }: JobPlan): boolean {
   return unsuccessfulEnds.some((end) => tree === undefined || truthIn(end, tree) !== false);
 }
 
-/** Returns the dependencies of a cleanup job that it has run after, and whose work the new attempt relies on. */
-export function neededAgain(cleanup: JobPlan, { plan, jobs, values, set, skipped }: UndoContext): string[] {
-  // A rollback does not run after a success, so the work that it has reversed is part of the run's result.
-  const isRollback = !wouldRun(cleanup, jobs, values, (id) => (set.has(id) ? "Succeeded" : undefined));
-  const between = cleanup.ancestors.filter((id) => set.has(id) && !skipped?.has(id));
-  const needed = new Set(plan.jobs.values().flatMap(({ id, ancestors }) => (between.includes(id) ? ancestors : [])));
-  return cleanup.ancestors
-    .filter((id) => isRollback || needed.has(id))
-    .filter((id) => hasRun(memberOf(jobs, id)) && hasRunAfter(cleanup, id, jobs));
+export const cleanupFacts = (job: JobPlan, { jobs, values }: LastAttempt): CleanupFacts => ({
+  ancestors: job.ancestors,
+  ranAfter: job.ancestors.filter((id) => hasRun(memberOf(jobs, id)) && hasRunAfter(job, id, jobs)),
+  isRollback: (reopens) => !wouldRun(job, jobs, values, (id) => (reopens(id) ? "Succeeded" : undefined)),
+});
+
+/** Returns the jobs whose work is needed again, and that a cleanup job without `undoes` may have reversed. */
+export function workAtRisk(cleanup: JobPlan, last: LastAttempt, set: ReadonlyMap<string, unknown>): readonly string[] {
+  const reopens = (id: string) => set.has(id);
+  return neededAgain(cleanupFacts(cleanup, last), { jobs: [...last.plan.jobs.values()], reopens, runs: reopens });
 }
 
 /** A user who skips a job may have done its work manually. */
@@ -70,5 +60,5 @@ export function hasRunAfter(job: JobPlan, dependency: string, jobs: Jobs): boole
 }
 
 /** Returns a job that names this job in `undoes`, and has run after it. */
-export const undoneBy = (id: string, { plan, jobs }: Pick<UndoContext, "plan" | "jobs">): string | undefined =>
+export const undoneBy = (id: string, { plan, jobs }: Pick<LastAttempt, "plan" | "jobs">): string | undefined =>
   plan.jobs.values().find((job) => job.undoes?.includes(id) && hasRunAfter(job, id, jobs))?.id;

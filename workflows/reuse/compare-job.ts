@@ -14,7 +14,7 @@ import type { ContextValues } from "../expressions/evaluate.ts";
 import { fetchedFor } from "../git/fetched.ts";
 import { instancesOf } from "../matrix/matrix.ts";
 import { chainOf, fetchOf, gateOf, type JobPlan, type StepsWork, stepsOf, type WorkflowPlan } from "../plan.ts";
-import { hasWorkLeft } from "../retry/retry-set.ts";
+import { hasWorkLeft } from "../retry/job-work.ts";
 import { receivesSource } from "../source/source.ts";
 import { calledPlans, withCalledJobs } from "../templates/called-plans.ts";
 import { memberOf, runValues } from "../values/values.ts";

@@ -9,7 +9,7 @@ import { matrixUsesInputs, usesInputs, usesRunValue, usesStrategy } from "../inp
 import type { InputValue } from "../inputs/inputs.ts";
 import { withSortedKeys } from "../matrix/order.ts";
 import type { JobPlan, WorkflowPlan } from "../plan.ts";
-import { neverRan } from "../retry/retry-set.ts";
+import { neverRan } from "../retry/job-work.ts";
 import { calledPlans, withCalledJobs } from "../templates/called-plans.ts";
 import { instanceStatuses, memberOf } from "../values/values.ts";
 import { callSharesSource } from "./compare-job.ts";

@@ -5,7 +5,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { configMapKeyOf, readsField, uniteConfigMaps, uniteSources } from "#api/runs/reads.ts";
 import { gateOf, type JobPlan, stepsOf, type WorkflowPlan } from "../plan.ts";
-import { neverRan } from "../retry/retry-set.ts";
+import { neverRan } from "../retry/job-work.ts";
 import { installOf } from "../source/install.ts";
 import { receivesSource } from "../source/source.ts";
 import { calledPlans } from "../templates/called-plans.ts";

@@ -7,7 +7,6 @@ import { resolveReference } from "../artifacts/artifacts.ts";
 import { evaluateTemplate } from "../expressions/evaluate.ts";
 import type { JobPlan } from "../plan.ts";
 import { isCleanupJob, isNowExcluded } from "../retry/retry-conditions.ts";
-import type { RetrySet } from "../retry/retry-set.ts";
 import { headValues, memberOf, runValues } from "../values/values.ts";
 import type { CompiledRun } from "./compiled-run.ts";
 import { describeKeptItems, keepableItems } from "./keepable-items.ts";
@@ -45,22 +44,11 @@ function batchOf(id: string, { run, plan, inputs }: CompiledRun, jobs: Record<st
   return { items: list, keepsFiles: settings.keepFiles };
 }
 
-/**
- * Returns the part of the decision for a job that keeps its successful items.
- *
- * @param planning `causes` has the jobs that must run in full
- */
-export function planItems(
-  job: JobPlan,
-  set: RetrySet,
-  planning: RunPair & { readonly causes: ReadonlyMap<string, string> },
-): Pick<PlannedJob, "message" | "keptItems"> | undefined {
-  if (!asksToKeepItems(job, planning) || planning.causes.has(job.id)) return undefined;
-  if (job.needs.some((need) => set.has(need))) return undefined;
-
-  const status = memberOf(planning.earlier.run.status?.jobs, job.id);
+/** Returns the part of the decision for a job that keeps its successful items. */
+export function planItems(id: string, { current, earlier }: RunPair): Pick<PlannedJob, "message" | "keptItems"> {
+  const status = memberOf(earlier.run.status?.jobs, id);
   return {
     message: describeKeptItems(keepableItems(status)),
-    keptItems: { batchName: status?.batchName ?? "", runAttempt: planning.current.run.status?.attempt ?? 1 },
+    keptItems: { batchName: status?.batchName ?? "", runAttempt: current.run.status?.attempt ?? 1 },
   };
 }

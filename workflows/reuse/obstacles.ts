@@ -3,10 +3,8 @@
 import { artifactState, describeLoss, lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { artifactUses } from "../artifacts/artifact-uses.ts";
-import { callOf, hasGate, type JobPlan } from "../plan.ts";
-import { hasWorkLeft, neverRan, type RetrySet } from "../retry/retry-set.ts";
-import { hasRunAfter } from "../retry/undone-jobs.ts";
+import type { JobPlan } from "../plan.ts";
+import { hasWorkLeft } from "../retry/job-work.ts";
 import { instanceStatuses, memberOf } from "../values/values.ts";
 import { asksToKeepItems, whyItemsAreNotKept } from "./kept-items.ts";
 import type { RunPair } from "./run-pair.ts";
@@ -28,7 +26,6 @@ export function obstacleOf(job: JobPlan, pair: RunPair, now: number): string | u
   if (hasWorkLeft(status) && !keepsSomeWork) return describeFailure(status, name);
   if (before.work.kind !== job.work.kind || (before.strategy === undefined) !== (job.strategy === undefined))
     return "it has become a different kind of job";
-  if ((hasGate(job) || hasGate(before)) && !neverRan(status)) return "it has a gate, and an approval is never reused";
   if (hasBegun(job, pair)) return "this run has already begun it, or a job after it";
   return whyItemsAreNotKept(job, pair) ?? whyArtifactsAreLost([status, ...instances], run, now);
 }
@@ -52,31 +49,4 @@ export function whyArtifactsAreLost(jobs: readonly JobStatus[], owner: WorkflowR
   }
 
   return undefined;
-}
-
-/** Returns why a job must run because of the jobs in a set. */
-export function obstacleAfter(job: JobPlan, set: RetrySet, pair: RunPair): string | undefined {
-  return whyUndone(job, set, pair) ?? whyCallIsNeeded(job, set, pair);
-}
-
-/** An undone job is kept only together with the job that undid it. Otherwise, the new run would forget that it did. */
-function whyUndone({ id }: JobPlan, set: RetrySet, { current, earlier }: RunPair): string | undefined {
-  const jobs = earlier.run.status?.jobs ?? {};
-  if (neverRan(memberOf(jobs, id))) return undefined;
-
-  const isKept = (cleanup: string) => !set.has(cleanup) && current.plan.jobs.get(cleanup)?.undoes?.includes(id);
-  const cleanup = [...earlier.plan.jobs.values(), ...current.plan.jobs.values()].find(
-    (job) => job.undoes?.includes(id) && hasRunAfter(job, id, jobs) && !isKept(job.id),
-  );
-  return cleanup && `job ${cleanup.id} has undone it`;
-}
-
-/** `actions/download-artifact` only searches this run's calls, and an adopted call belongs to the earlier run. */
-function whyCallIsNeeded(job: JobPlan, set: RetrySet, { current, earlier }: RunPair): string | undefined {
-  if (callOf(job) === undefined || neverRan(memberOf(earlier.run.status?.jobs, job.id))) return undefined;
-
-  const downloads = (other: JobPlan) =>
-    artifactUses(other).some(({ producer, seesCalledRuns }) => seesCalledRuns && producer === job.id);
-  const consumer = current.plan.jobs.values().find((other) => set.has(other.id) && downloads(other));
-  return consumer && `job ${consumer.id} can download the artifacts of the Workflow that it calls`;
 }

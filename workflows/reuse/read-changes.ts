@@ -9,7 +9,7 @@ import { has, unite } from "#util/index-set.ts";
 import { parseTime } from "#util/time.ts";
 import { runtimeName } from "../compile/runtime-name.ts";
 import { callOf, type JobPlan } from "../plan.ts";
-import { hasWorkLeft } from "../retry/retry-set.ts";
+import { hasWorkLeft } from "../retry/job-work.ts";
 import { installOf } from "../source/install.ts";
 import { calledPlans } from "../templates/called-plans.ts";
 import { headValues, memberOf, runValues } from "../values/values.ts";

@@ -12,11 +12,10 @@ import { markedInputs } from "./inherited-metadata.ts";
 import type { RunPair } from "./run-pair.ts";
 
 /** Steps recognize the text of a webhook's sender by comparing values with the inputs of their own run. */
-export function whyTextIsUnchecked(job: JobPlan, { current, earlier }: RunPair): string | undefined {
-  const input = senderInputs(earlier)
+export function replacedSenderInput(job: JobPlan, { current, earlier }: RunPair): string | undefined {
+  return senderInputs(earlier)
     .filter((name) => memberOf(current.run.spec.inputs, name) !== memberOf(earlier.run.spec.inputs, name))
     .find((name) => mayHaveRead(job.id, name, earlier));
-  return input && `its result can contain untrusted text from input ${input}, which this run changes or removes`;
 }
 
 /** Returns the inputs in which a sender's text is dangerous. An input has no mark if the sender wrote all of its lines. */

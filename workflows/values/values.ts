@@ -58,6 +58,12 @@ export function progressOfNeeds(job: JobPlan, jobs: Jobs, isEnding: boolean): Pr
 export const followsReplacedJob = ({ ancestors, github }: JobPlan, jobs: Jobs): boolean =>
   github === undefined && ancestors.some((id) => wasReplaced(memberOf(jobs, id)));
 
+/** Returns the statuses as the conditions of a run that started before 0.7.0 expect them. */
+export const withReplacedAsFailed = (jobs: NonNullable<Jobs>): NonNullable<Jobs> =>
+  Object.fromEntries(
+    Object.entries(jobs).map(([id, job]) => [id, wasReplaced(job) ? { ...job, phase: "Failed" } : job]),
+  );
+
 /** @param inputs from `inputValues` */
 export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: WorkflowPlan): RunValues {
   if (plan?.runValues) return plan.runValues(run, inputs);

@@ -9,7 +9,7 @@ import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KeptSteps, Reopening } from "#machines/job/status.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import type { RunValues, WorkflowPlan } from "#workflows/plan.ts";
-import type { RetrySet } from "#workflows/retry/retry-set.ts";
+import type { RetrySet } from "#workflows/retry/job-work.ts";
 import type { EarlierWork } from "../run/context.ts";
 
 export type RetryOptions = NonNullable<WorkflowActionSpec["retry"]>;

@@ -2,7 +2,7 @@
 import { failsRun } from "#machines/work/derive.ts";
 import { listOf } from "#workflows/compile/field-error.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
-import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import { instanceKeys } from "#workflows/retry/job-work.ts";
 import type { AttemptPlan } from "./attempt.ts";
 
 /** Names the jobs that run again. By default, the list is short enough for a status. */

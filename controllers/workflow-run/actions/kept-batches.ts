@@ -5,7 +5,7 @@ import type { Batch } from "#api/kinds/batch.ts";
 import type { Reopening } from "#machines/job/status.ts";
 import { usesInputs } from "#workflows/inputs/input-use.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
-import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import { instanceKeys } from "#workflows/retry/job-work.ts";
 import { undoneBy } from "#workflows/retry/undone-jobs.ts";
 import { memberOf } from "#workflows/values/values.ts";
 import type { AttemptContext, AttemptPlan } from "./attempt.ts";

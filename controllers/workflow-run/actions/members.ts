@@ -1,7 +1,7 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { newJob } from "#machines/job/machine.ts";
 import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
-import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import { instanceKeys } from "#workflows/retry/job-work.ts";
 import { memberOf } from "#workflows/values/values.ts";
 
 /** A job without instances, or an instance of a matrix. */

@@ -4,7 +4,7 @@ import { canKeepWork, type PartialJob } from "#machines/workflow-action/partial-
 import { formatErrors } from "#workflows/compile/field-error.ts";
 import { overrideInputs } from "#workflows/inputs/run-inputs.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import { approvalsWithoutCommit, outdatedApprovals, retrySet } from "#workflows/retry/retry-set.ts";
+import { retrySet } from "#workflows/retry/retry-set.ts";
 import { isSelected } from "#workflows/reuse/selection.ts";
 import type { NodeFieldSelector } from "#workflows/runs/node-field-selector.ts";
 import { runValues } from "#workflows/values/values.ts";
@@ -40,7 +40,7 @@ export function planRetry(
 
   // A matrix that `onlyJobs` does not select would succeed if only some of its instances were left out.
   const set = new Map([...chosen.set].map(([id, rerun]) => [id, isSelected(plan, run.spec, id) ? rerun : "all"]));
-  const unapproved = [...outdatedApprovals(plan, jobs, changed), ...approvalsWithoutCommit(plan, jobs, values)];
+  const { unapproved } = chosen;
   return {
     ok: true,
     attempt: planAttempt({ ...family, run, plan, jobs, set, changedInputs: changed, unapproved, values, options }),

@@ -4,10 +4,9 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { describeCreator } from "#api/workflows/action-creator.ts";
 import { isUnsuccessful } from "#machines/work/derive.ts";
-import { usesOutputs } from "#workflows/inputs/input-use.ts";
 import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import { gatesBefore, jobNode } from "#workflows/retry/retry-set.ts";
+import { jobNode } from "#workflows/retry/requested-work.ts";
 import { type SkipSet, skipSet } from "#workflows/retry/skip-set.ts";
 import { matchesNode, type NodeFieldSelector } from "#workflows/runs/node-field-selector.ts";
 import { runValues } from "#workflows/values/values.ts";
@@ -16,12 +15,10 @@ import { type Member, membersOf } from "./members.ts";
 import { planAttempt } from "./plan-attempt.ts";
 import { skipJob } from "./reopen.ts";
 
-export interface SkipResult extends Pick<SkipSet, "repeated"> {
+export interface SkipResult extends Pick<SkipSet, "repeated" | "gated"> {
   /** In its context, the selected jobs are already skipped. */
   readonly attempt: AttemptPlan;
   readonly selected: readonly Member[];
-  /** The jobs whose gates come before a job that uses a supplied value, including selected jobs. */
-  readonly gated: readonly string[];
 }
 
 export function planSkip(
@@ -51,9 +48,8 @@ export function planSkip(
   const reopened = { ...run, ...(run.status && { status: { ...run.status, attempt } }) };
   const values = runValues(reopened, inputs.ok ? inputs.values : {}, plan);
   const suppliesValues = Object.values(outputs).some((value) => value !== "");
-  const gated = suppliesValues ? gatesBefore(plan, jobs, (job) => usesOutputs(job, names)) : [];
+  const { set, repeated, gated } = skipSet({ plan, jobs, values }, { selected: names, suppliesValues });
   const unapproved = gated.filter((id) => !names.has(id));
-  const { set, repeated } = skipSet(plan, jobs, { selected: names, unapproved, values });
   const planned = planAttempt({
     ...family,
     run,

@@ -1,5 +1,5 @@
-import { instanceKeys } from "#workflows/retry/retry-set.ts";
-import { hasRunAfter, mayUndoAnything, neededAgain } from "#workflows/retry/undone-jobs.ts";
+import { instanceKeys } from "#workflows/retry/job-work.ts";
+import { hasRunAfter, mayUndoAnything, workAtRisk } from "#workflows/retry/undone-jobs.ts";
 import type { AttemptPlan } from "./attempt.ts";
 
 /** Returns the jobs whose kept work is needed again after a cleanup job without `undoes`, at every depth. */
@@ -12,7 +12,7 @@ export function possiblyUndone(attempt: AttemptPlan, prefix = ""): { job: string
   // A GitHub file cannot have `undoes`, and GitHub reruns failed jobs whatever has run after them.
   const cleanupJobs = plan.github ? [] : [...plan.jobs.values()].filter(mayUndoAnything);
   const ownPairs = cleanupJobs.flatMap((cleanup) => {
-    const fullyKept = neededAgain(cleanup, context).filter(isKept);
+    const fullyKept = workAtRisk(cleanup, context, set).filter(isKept);
     const partial = [...set.keys()].filter((id) => isPartlyKept(id) && hasRunAfter(cleanup, id, jobs));
     return [...fullyKept, ...partial].map((id) => ({ job: prefix + id, cleanup: prefix + cleanup.id }));
   });

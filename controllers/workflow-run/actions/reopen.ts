@@ -2,7 +2,7 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { formerInstances, type Reopening, type Skipping } from "#machines/job/status.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
-import { instanceKeys, type Rerun, type RerunInstance, type RetrySet } from "#workflows/retry/retry-set.ts";
+import { instanceKeys, type Rerun, type RerunInstance, type RetrySet } from "#workflows/retry/job-work.ts";
 import { memberOf } from "#workflows/values/values.ts";
 import { newInstance, remainingFormerInstances } from "../job/instances.ts";
 import { sendToJob, sendToMatrix } from "../job/send.ts";

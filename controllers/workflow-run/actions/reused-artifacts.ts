@@ -8,8 +8,8 @@ import type { ReusedArtifact, ReusedArtifacts } from "#machines/workflow-action/
 import { type ArtifactUse, artifactUses, useOf } from "#workflows/artifacts/artifact-uses.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
 import type { JobPlan } from "#workflows/plan.ts";
-import type { Rerun } from "#workflows/retry/retry-set.ts";
-import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import type { Rerun } from "#workflows/retry/job-work.ts";
+import { instanceKeys } from "#workflows/retry/job-work.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { memberOf } from "#workflows/values/values.ts";
 import type { AttemptPlan } from "./attempt.ts";

@@ -66,6 +66,22 @@ test("a job stays undone after an attempt in which its cleanup job did not start
   expect((await rerun("copy")).message).toContain("4 jobs will run again");
 });
 
+test("an instance cannot be skipped if cleanup has undone the other instances", async () => {
+  await fixture.run("ci", {
+    up: job(["one"], { strategy: { matrix: { n: [1, 2] } } }),
+    use: job(["one"], { needs: "up" }),
+    down: job(["one"], { needs: "use", if: "always()", undoes: "up" }),
+  });
+  await fixture.finish("ci", "up.0", "one");
+  await fixture.finish("ci", "up.1", "one", "Failed");
+  await fixture.finish("ci", "down", "one");
+
+  expect(await fixture.requestAction("ci", "Skip", { skip: { nodeFieldSelector: "name=up.1" } })).toMatchObject({
+    reason: "CannotSkipJob",
+    message: expect.stringContaining("all instances of up must then run again"),
+  });
+});
+
 test("after a Skip, later jobs wait for the job that a rollback has undone", async () => {
   await failIn("copy", { undoes: "freeze", if: "failure()" });
   await fixture.requestAction("ci", "Skip", { skip: { nodeFieldSelector: "job=copy" } });

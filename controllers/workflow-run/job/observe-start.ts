@@ -4,11 +4,10 @@ import type { Slots } from "#machines/job/start.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
-import { wasReplaced } from "#machines/work/derive.ts";
 import { parseTime } from "#util/time.ts";
 import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
 import { whyNotSelected } from "#workflows/reuse/selection.ts";
-import { followsReplacedJob, memberOf, progressOfNeeds } from "#workflows/values/values.ts";
+import { followsReplacedJob, memberOf, progressOfNeeds, withReplacedAsFailed } from "#workflows/values/values.ts";
 import { holdsGroup, rejectionReason, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, type Jobs, jobValuesOf } from "./context.ts";
@@ -107,11 +106,8 @@ function evaluateIn(context: JobContext, isCancelled: boolean): ConditionResult 
 /** The conditions of a run that started before 0.7.0 expect a replaced job to fail, so they must also allow that. */
 function ignoresReplacement(context: JobContext): boolean {
   const holdsWith = (jobs: Jobs) => ifResult(context.job.if, evaluateIn({ ...context, jobs }, true)).value === true;
-  if (!hasFirstRules({ rulesVersion: rulesVersionOf(context.run) })) return holdsWith(context.jobs);
-
-  const replaced = Object.entries(context.jobs).filter(([, job]) => wasReplaced(job));
-  const failed = Object.fromEntries(replaced.map(([id, job]) => [id, { ...job, phase: "Failed" as const }]));
-  return holdsWith(context.jobs) && holdsWith({ ...context.jobs, ...failed });
+  const expectsFailure = hasFirstRules({ rulesVersion: rulesVersionOf(context.run) });
+  return holdsWith(context.jobs) && (!expectsFailure || holdsWith(withReplacedAsFailed(context.jobs)));
 }
 
 export interface StartError {

@@ -5,7 +5,7 @@ import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { newJob } from "#machines/job/machine.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
-import { instanceKeys, type RerunInstance } from "#workflows/retry/retry-set.ts";
+import { instanceKeys, type RerunInstance } from "#workflows/retry/job-work.ts";
 import type { ReusePlan } from "#workflows/reuse/plan.ts";
 import { memberOf } from "#workflows/values/values.ts";
 import type { Jobs } from "../job/context.ts";

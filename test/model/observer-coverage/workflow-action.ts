@@ -19,6 +19,10 @@ export const workflowAction: MeasuredLifecycle = {
     "controllers/workflow-action/rejection.ts",
   ],
   boundaries: {
+    "machines/rerun/": {
+      reason: "The table also has the rules for reuse, and each rule has a sample that depends on it.",
+      tests: ["test/model/rerun.test.ts", "test/workflows"],
+    },
     "api/kinds/": { reason: "Schemas are data that every component shares.", tests: ["api"] },
     ...all(["machines/job/", "machines/step/", "machines/step-gate/", "machines/workflow-run/", "machines/work/"], {
       reason: "An action sends events to these statecharts, which have separate oracles.",
