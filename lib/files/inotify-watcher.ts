@@ -76,8 +76,8 @@ export async function inotifyWatcher(disk: Disk): Promise<OpenWatcher | undefine
   }
 
   return {
-    // The limit applies to all processes of this user on the node, which include the programs.
-    capacity: Math.floor(limit / 2),
+    // The limit applies to all processes of this user on the node, which include other agents and their programs.
+    capacity: Math.floor(limit / 4),
     async watch(paths) {
       const ids: number[] = [];
       await forEach(paths, (path) => {

@@ -54,9 +54,9 @@ function ruleChange(name: string, before: Planner, after: Planner): string[] {
   return [`### ${type} rule ${inlineCode(name)}`, ...details, ...example(reverted, after)];
 }
 
-const propertiesOf = ({ verbs, work = "all", description }: Rule): Record<string, string> => ({
+const propertiesOf = ({ verbs, work, description }: Rule): Record<string, string> => ({
   verbs: verbs.join(", "),
-  work,
+  work: work ?? "all",
   description,
 });
 

@@ -36,7 +36,7 @@ const source = { path: "." };
 const ended = (name: string, attempt = 1) =>
   cluster.until(workflowRuns, name, ({ status }) => hasEnded(status?.phase) && status?.attempt === attempt, timeout);
 
-/** Starts a Workflow, whose added job `last` always fails. The source has the files `a`, `b` and `c`. */
+/** Starts a Workflow, whose added job `last` always fails. The source has `a`, `b`, `c` and `requirements.txt`. */
 async function start(name: string, spec: WorkflowSpec, called: Record<string, WorkflowSpec> = {}) {
   const folder = join(cluster.directory, name);
   const file = join(folder, "workflow.yaml");
@@ -49,14 +49,14 @@ async function start(name: string, spec: WorkflowSpec, called: Record<string, Wo
   }));
   await mkdir(folder);
   await writeFile(file, objects.map((object) => JSON.stringify(object)).join("\n---\n"));
-  for (const path of "abc") await writeFile(join(folder, path), "old");
+  for (const path of [..."abc", "requirements.txt"]) await writeFile(join(folder, path), "# old");
 
   const started = await krt("run", "-f", file, "--name", name);
   expect(started.code, started.err).toBe(0);
 
   /** Returns the jobs that would run after an edit of some files, which is then undone. */
-  return async function repeatedAfter(edited: string, earlier = name, ...flags: string[]): Promise<string[]> {
-    for (const path of edited) await writeFile(join(folder, path), "new");
+  return async function repeatedAfter(edited: Iterable<string>, earlier = name, ...flags: string[]): Promise<string[]> {
+    for (const path of edited) await writeFile(join(folder, path), "# new");
     const { code, out, err } = await krt(
       "run",
       "-f",
@@ -65,7 +65,7 @@ async function start(name: string, spec: WorkflowSpec, called: Record<string, Wo
       earlier,
       ...(flags.length > 0 ? flags : ["--dry-run"]),
     );
-    for (const path of edited) await writeFile(join(folder, path), "old");
+    for (const path of edited) await writeFile(join(folder, path), "# old");
 
     expect(code, err).toBe(0);
     expect(out + err).not.toContain("Warning");
@@ -125,13 +125,45 @@ test("the record survives a move and a Retry from the failed step, and saving is
   expect(await repeatedAfter("c")).toEqual([]);
 });
 
+test("the files of the installer count only for the jobs that get the packages", { timeout }, async () => {
+  const repeatedAfter = await start("packages", {
+    source: { ...source, install: { language: "python" } },
+    jobs: { installed: job("cat a"), plain: { ...job("cat b"), source: "files" } },
+  });
+  expect((await ended("packages")).status?.jobs?.installed?.phase).toBe("Succeeded");
+
+  expect(await repeatedAfter("a")).toEqual(["installed"]);
+  expect(await repeatedAfter("b")).toEqual(["plain"]);
+  expect(await repeatedAfter(["requirements.txt"])).toEqual(["installed"]);
+});
+
+test("an equal source does not keep a run from comparing its ConfigMap values", { timeout }, async () => {
+  const env = { UNIT: { valueFrom: { configMapKeyRef: { name: settings.name, key: "unit" } } } };
+  const repeatedAfter = await start("equal", { source, jobs: { unit: job({ run: "cat a", env }) } });
+  await ended("equal");
+  await repeatedAfter("", "equal", "--name", "equal-2");
+
+  expect((await ended("equal-2")).status?.jobs?.unit?.origin?.name).toBe("equal");
+});
+
+test("a job that a user has skipped stays skipped after an edit", { timeout }, async () => {
+  const repeatedAfter = await start("manual", { source, jobs: { migrate: job("cat a; false") } });
+  await ended("manual");
+  await krt("skip", "manual", "--job", "migrate");
+  await ended("manual", 2);
+
+  expect(await repeatedAfter("b")).toEqual([]);
+});
+
 test("a job runs if a ConfigMap value that it has read has changed, even without a source", { timeout }, async () => {
   const reading = (key: string) =>
     job({ run: "true", env: { VALUE: { valueFrom: { configMapKeyRef: { name: settings.name, key } } } } }, "true");
   const repeatedAfter = await start("values", { jobs: { region: reading("region"), unit: reading("unit") } });
   await ended("values");
   expect(await repeatedAfter("")).toEqual([]);
+  expect(await repeatedAfter("", "values", "--name", "values-2")).toEqual([]);
+  expect((await ended("values-2")).status?.jobs?.region?.origin?.name).toBe("values");
 
   await cluster.client.of(configMaps).patch(settings, { data: { region: "south" } });
-  await expect.poll(() => repeatedAfter(""), { timeout }).toEqual(["region"]);
+  await expect.poll(() => repeatedAfter("", "values-2"), { timeout }).toEqual(["region"]);
 });

@@ -253,7 +253,7 @@ test("a private repository is the source of a Run: branch, and commit by its ful
   // The program receives none of the repository's credentials. It only gets the paths of the step runner and the
   // machine's CA.
   expect(branch.log + commit.log).not.toMatch(
-    /horse|KRUNTIMES_(?!(PROGRAM|NODE|TMP_PREFIX|COMPILE_CACHE)=)|GIT_(?!SSL_CAINFO=)/,
+    /horse|KRUNTIMES_(?!(PROGRAM|NODE|(CLUSTER_)?TMP_PREFIX|COMPILE_CACHE)=)|GIT_(?!SSL_CAINFO=)/,
   );
 });
 

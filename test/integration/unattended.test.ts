@@ -149,7 +149,7 @@ test.each([
   ["is on time", {}, {}, [0], 0],
   ["waits for its previous run", { concurrencyPolicy: "Forbid" }, {}, [80], 0],
   ["has missed its deadline", { concurrencyPolicy: "Forbid", startingDeadlineSeconds: 5 }, {}, [80], 0],
-  ["calls a missing Workflow", {}, { jobs: { call: { uses: "missing" } } }, [140], 0],
+  ["calls a missing Workflow", {}, { jobs: { call: { uses: "missing" } } }, [140], 1],
   ["is suspended", { suspend: true }, {}, [], 0],
   ["replaces every run", { concurrencyPolicy: "Replace" }, {}, [0], 1],
 ])("the metrics of a schedule that %s", async (_, entry, spec, delay, failing) => {

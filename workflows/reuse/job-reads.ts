@@ -5,7 +5,6 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { configMapKeyOf, readsField, uniteConfigMaps, uniteSources } from "#api/runs/reads.ts";
 import { gateOf, type JobPlan, stepsOf, type WorkflowPlan } from "../plan.ts";
-import { neverRan } from "../retry/job-work.ts";
 import { installOf } from "../source/install.ts";
 import { receivesSource } from "../source/source.ts";
 import { calledPlans } from "../templates/called-plans.ts";
@@ -35,11 +34,11 @@ export function opensFiles(plan: WorkflowPlan, job: JobPlan): boolean {
   return opens(plan, job) || called.some((owner) => owner.jobs.values().some((each) => opens(owner, each)));
 }
 
-/** Returns the statuses that have the records of a job: its own, or those of its instances. */
+/** Returns the statuses that have the records of a job or of its instances. The values of a Skip depend on no file. */
 export function workOf(jobs: Jobs, id: string): JobStatus[] {
   const status = memberOf(jobs, id);
   const members = status?.instances === undefined ? [status] : instanceStatuses(jobs, id);
-  return members.flatMap((member) => (member === undefined || neverRan(member) ? [] : member));
+  return members.flatMap((member) => (member === undefined || member.phase === "Skipped" ? [] : member));
 }
 
 /** @param runs the Runs of the steps that have started, in order. A Run that was deleted is undefined. */

@@ -118,7 +118,7 @@ function callsChangedBranch(old: Version, { program, run }: Version, job: JobSpe
 function usesChangedFile(old: Version, { run }: Version, id: string, result: JobResult): boolean {
   const job = required(run.workflow.jobs[id]);
   const work = result.instances?.filter((instance) => !isUnfinished(instance)) ?? [result];
-  const results = work.filter((each) => !neverRan(each));
+  const results = work.filter(({ phase }) => phase !== "Skipped");
   if (!getsSource(job) || hasOnlyGates(job) || results.length === 0) return false;
 
   const [before = {}, after = {}] = [old.run, run].map(sourceFilesOf);
