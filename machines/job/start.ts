@@ -60,7 +60,7 @@ interface StartFailure {
 
 const groupFailureReasons = ["ConcurrencyDeadlock", "ExpressionFailed"] as const;
 
-interface GroupRejection extends StartFailure {
+export interface GroupRejection extends StartFailure {
   readonly reason: "Superseded" | (typeof groupFailureReasons)[number];
 }
 
