@@ -11,6 +11,7 @@ const interpreter = {
   version: "3.11.2",
   build: "3.11.2 x86_64",
   satisfies: true,
+  isPinned: true,
   isLocal: false,
   imagePackages: [],
   pipSettings: {},
