@@ -25,12 +25,16 @@ export function isStoppedBefore(
   isWanted: (gate: RerunJob) => boolean,
 ): boolean {
   if (reopens(id)) return false;
-  return jobs.some((gate) => gate.hasGate && gate.isUndecided && [gate.id, ...gate.ancestors].includes(id) && isWanted(gate));
+  return jobs.some(
+    (gate) => gate.hasGate && gate.isUndecided && [gate.id, ...gate.ancestors].includes(id) && isWanted(gate),
+  );
 }
 
 /** Whether a job could run after a gate that has no answer, although a rejection would hold it back. */
 export const isBypassed = (gate: RerunJob, { jobs, reopens, runs }: Planning): boolean =>
-  jobs.some((job) => runs(job.id) && job.ancestors.includes(gate.id) && job.toleratesCancellationOf?.(gate.id, reopens));
+  jobs.some(
+    (job) => runs(job.id) && job.ancestors.includes(gate.id) && job.toleratesCancellationOf?.(gate.id, reopens),
+  );
 
 /** Returns the dependencies of a cleanup job that it has run after, and whose work the new attempt relies on. */
 export function neededAgain(

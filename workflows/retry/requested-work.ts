@@ -117,4 +117,3 @@ function isChosen(job: JobPlan, id: string, jobs: Jobs, choice: RetryChoice): bo
   ];
   return (isOpen || restartSuccessful) && nodes.some((node) => matchesNode(selector, node));
 }
-

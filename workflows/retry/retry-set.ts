@@ -34,7 +34,8 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
       requested: work,
       error,
       usesNewValue: usesInputs(plan, job, changed) || matrixUsesInputs(job, changed),
-      lacksSource: isSourceMissing && (fetchOf(job) !== undefined || receivesSource(plan, job) || usesCommit(plan, job)),
+      lacksSource:
+        isSourceMissing && (fetchOf(job) !== undefined || receivesSource(plan, job) || usesCommit(plan, job)),
       isComparison: isComparison(job),
     };
   });
