@@ -24,7 +24,7 @@ import { withCondition } from "../lib/conditions.ts";
 import { step } from "../lib/settle.ts";
 import { clip, notSucceeded } from "../lib/text.ts";
 import { cannotStartReasons } from "../step/status.ts";
-import { failsRun, isUnsuccessful, progressOf } from "../work/derive.ts";
+import { failsRun, isUnsuccessful, progressOf, wasReplaced } from "../work/derive.ts";
 import { addToActionHistory, withAuthor } from "./action-history.ts";
 
 export { conditionChanged } from "../lib/conditions.ts";
@@ -385,7 +385,9 @@ export function firstFailedJob(jobs: Readonly<Jobs>): [string, JobStatus] | unde
   const failedJobs = Object.entries(jobs).filter(([, job]) => failsRun(job));
   // A skipped job is a consequence, unless a Retry has fixed its cause.
   const causes = failedJobs.filter(([, job]) => isUnsuccessful(job));
-  return (causes.length > 0 ? causes : failedJobs).sort(
+  // A replacement must not hide a failure from the caller's `fail-fast`, or from a notification.
+  const failures = causes.filter(([, job]) => !wasReplaced(job));
+  return ([failures, causes].find(({ length }) => length > 0) ?? failedJobs).sort(
     ([idA, a], [idB, b]) => completedAt(a) - completedAt(b) || (idA < idB ? -1 : 1),
   )[0];
 }

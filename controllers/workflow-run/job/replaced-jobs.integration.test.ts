@@ -69,6 +69,16 @@ test("in a run that started before 0.7.0, a replaced job still holds back the wo
   expect(await phases("next", "report")).toEqual(["Skipped", "Running"]);
 });
 
+test("a run names a later failure, and not the replaced job", async () => {
+  await startAndReplace({ build, test: job(["s"]) });
+  await fixture.finish("ci", "test", "s", "Failed");
+
+  expect(await fixture.status("ci")).toMatchObject({
+    reason: "JobFailed",
+    message: expect.stringContaining("job test"),
+  });
+});
+
 const inLine = { concurrency: { group: "release" } };
 
 test.each<[string, JobSpec]>([

@@ -144,9 +144,11 @@ function generateStrategy(
     // A literal matrix with this entry would be rejected, and a computed matrix fails its job.
     ...(isComputed && random.chance(0.1) && { include: [{ size: [4, 5] }] }),
   };
+  // Without other values, such an entry would become an instance whose scripts cannot use its list.
+  const hasList = matrix.include?.some((entry) => "size" in entry && Array.isArray(entry.size));
   return {
     matrix,
-    ...(isComputed && random.chance(0.7) && { "allow-empty": true }),
+    ...(isComputed && random.chance(0.7) && !hasList && { "allow-empty": true }),
     ...(random.chance(0.4) && { "fail-fast": random.chance(0.2) }),
     ...(random.chance(0.3) && { "max-parallel": random.int(1, 2) }),
   };
