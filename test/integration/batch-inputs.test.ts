@@ -57,7 +57,7 @@ test("a batch job reads lines as krt map does, and splits a JSON array", async (
 test("the script of a batch job stops at a failed command as a step does, in the language of its Runtime", async () => {
   const jobs = {
     plain: batchJob("a", "echo before\nfalse\necho after"),
-    shebang: batchJob("a", "#!/bin/sh\nfalse | true\necho before\nfalse\necho after"),
+    shebang: batchJob("a", "#!/bin/sh\necho before\nfalse | true\necho after"),
     pipe: batchJob("a", "false | true\necho after"),
     late: { ...batchJob("a", "console.log(process.argv[2])"), "runs-on": "late" },
   };

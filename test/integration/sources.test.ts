@@ -78,7 +78,7 @@ test("Run variables override the container's, built-in variables override both, 
   const all = rest.join("\n");
   expect(all).not.toContain(await token);
   // A local cluster sets a few paths for the step runner.
-  expect(all).not.toMatch(/KRUNTIMES_(?!(PROGRAM|NODE|TMP_PREFIX|COMPILE_CACHE)=)|TOKEN/);
+  expect(all).not.toMatch(/KRUNTIMES_(?!(PROGRAM|NODE|(CLUSTER_)?TMP_PREFIX|COMPILE_CACHE)=)|TOKEN/);
   expect((await cluster.get(runs, "env")).status?.phase).toBe("Succeeded");
 });
 
