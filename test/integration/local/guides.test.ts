@@ -64,7 +64,7 @@ const examples: Record<string, readonly RegExp[]> = {
   "fan-out": [/^report\/say \| The sums are 20 and 25$/m, /^✔ fan-out-\w+ {2}Succeeded .* 3\/3 jobs$/m],
   release: [
     /^test\.1\/check \| size 2, fast, on stable$/m,
-    /^build\/approve Suspended WaitsForResume: Release 1\.4\.2\?$/m,
+    /^build\/approve Suspended WaitsForResume: Which channel should get 1\.4\.2\?$/m,
     /^report\/say \| build success, sum \d+$/m,
     /^report\/say \| published at nowhere$/m,
     /^✔ release {2}Succeeded .* 6\/6 jobs$/m,
