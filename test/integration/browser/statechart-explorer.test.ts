@@ -218,7 +218,7 @@ test("switching the revision replays the same events on the other machine", asyn
     "workflow-action changed",
   ]);
   await open("step-gate");
-  await label("DUE [else]").click();
+  await label("[hasNoDefaultAnswer]").click();
   await label("RESUME").click();
   await textsOf("output").toEqual(["Approved"]);
   await textsOf("svg .added .sc-name").toEqual(["Approved"]);

@@ -23,6 +23,10 @@ export const job: MeasuredLifecycle = {
   ],
   boundaries: {
     ...podSizes,
+    "workflows/reuse/job-reads.ts#configMapKeys": {
+      reason: "The observers only ask whether this list is empty.",
+      tests: ["test/integration/job-reads.test.ts", "test/workflows"],
+    },
     "controllers/workflow-run/job/reads.ts": {
       reason: "The observers only pass on the record of what a job has read. No guard depends on it.",
       tests: ["test/integration/job-reads.test.ts", "test/workflows"],
@@ -41,6 +45,7 @@ export const job: MeasuredLifecycle = {
         "workflows/steps/kinds.ts",
         "workflows/script/",
         "workflows/step-runner/built-in-actions.ts",
+        "workflows/matrix/entries.ts",
         "workflows/matrix/matrix.ts#expandMatrix",
         "workflows/runs/run-size.ts#sizeLimitError",
         "workflows/runs/run-size.ts#downloadLimitError",

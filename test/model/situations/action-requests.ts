@@ -300,6 +300,25 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     rejection: unknownOutput,
   },
   "a Retry": { status: failed, spec: { action: "Retry" }, reports: [retry, rerun] },
+  "a Retry of another job keeps the job that a replacement has held back": {
+    workflow: {
+      jobs: {
+        a: { "runs-on": "bash", steps: [{ run: "true" }] },
+        make: { "runs-on": "bash", steps: [{ run: "true" }] },
+        use: { "runs-on": "bash", needs: "make", if: "!cancelled()", steps: [{ run: "true" }] },
+      },
+    },
+    status: {
+      ...failed,
+      jobs: {
+        a: { phase: "Failed" },
+        make: { phase: "Cancelled", reason: "Superseded" },
+        use: { phase: "Skipped", reason: "ConditionNotMet" },
+      },
+    },
+    spec: { action: "Retry", retry: { nodeFieldSelector: "job=a" } },
+    reports: [retry, { ...rerun, selector: "job=a" }],
+  },
   "a Retry of a run that was continued": {
     status: failed,
     spec: { action: "Retry" },

@@ -101,7 +101,6 @@ export function waitingCases<Event extends { readonly type: string }>(
     "the job follows a replaced job": afterReplacement("!cancelled()", false),
     "the job of a run from before 0.7.0 would not follow a failure": afterReplacement("!failure()", false, {
       startTime: timestamp(now),
-      rulesVersion: 1,
     }),
     "the job cleans up after a replaced job": afterReplacement("always()", true),
     "the condition is invalid": [
@@ -170,6 +169,12 @@ export function instanceCases<Event>(
   };
 }
 
+const deployment: JobSpec = {
+  "runs-on": "bash",
+  github: { environment: "live", concurrency: "deploy" },
+  steps: [{ id: "ship", github: { step: { run: "true" } } }],
+};
+
 export function groupCases<Event>(
   build: JobSpec,
   resolved: Event,
@@ -187,6 +192,14 @@ export function groupCases<Event>(
   ] as const;
   return {
     "the job has not joined its group": [{ plan }, ...satisfied, resolved, { type: "GROUP_NOT_HELD" }],
+    ...(build.uses === undefined && {
+      "a job whose environment is not allowed displaces nobody": [
+        { plan: compiled({ github: {}, jobs: { build: deployment } }) },
+        { ...needsDone, needs: [] },
+        { ...ifTrue, dependencies: [] },
+        { type: "CANNOT_START", reason: "EnvironmentNotAllowed", message: containing('"live" is not allowed'), now },
+      ],
+    }),
     "the job holds its group": [member("InProgress"), ...satisfied, resolved],
     "the job was displaced": [
       member("Cancelled"),

@@ -2,6 +2,7 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import { jobMatrixObservers } from "#controllers/workflow-run/job/observe-matrix.ts";
 import { type JobMatrixEvent, jobMatrixMachine } from "#machines/job-matrix/machine.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { job, step } from "../arrangements/workflow-fixture.ts";
 import { satisfied, sentByRetry, waitingCases } from "./job-cases.ts";
 import {
@@ -16,6 +17,16 @@ import {
   terminatedRun,
 } from "./job-objects.ts";
 import { observerSituations, testObservers } from "./situations.ts";
+
+const wrongShape = {
+  jobs: {
+    build: job([step("test")], { strategy: { matrix: { n: "${{ fromJSON('[1]') }}", include: [{ n: [4, 5] }] } } }),
+  },
+};
+const withoutNeeds = [
+  { ...satisfied[0], needs: [] },
+  { ...satisfied[1], dependencies: [] },
+] as const;
 
 const build = job([step("test"), step("package")], { strategy: { matrix: { n: [1, 2] } } });
 const plan = planWith(build);
@@ -72,6 +83,16 @@ testObservers("job-matrix", {
         { plan: planWith({ ...build, strategy: { matrix: { n: "${{ fromJSON('[]') }}" }, "allow-empty": true } }) },
         ...satisfied,
         { ...resolved, instances: 0 },
+      ],
+      "an entry has the wrong shape": [
+        { plan: compileWorkflow(wrongShape, { path: "spec" }) },
+        ...withoutNeeds,
+        { type: "CANNOT_START", reason: "ExpressionFailed", message: containing("include"), now },
+      ],
+      "a run from before 0.7.0 accepts that entry": [
+        { plan: compileWorkflow(wrongShape, { path: "spec", rulesVersion: 1 }) },
+        ...withoutNeeds,
+        { ...resolved, instances: 2 },
       ],
       "the matrix is invalid": [
         { plan: planWith({ ...build, strategy: { matrix: { n: "${{ fromJSON(needs.left.result) }}" } } }) },
