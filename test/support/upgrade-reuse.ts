@@ -32,7 +32,7 @@ export async function expectReusedRun(cluster: Cluster): Promise<void> {
   await cluster.submitWorkflow(workflowWith(readsFiles), { name: "reuse-third", reuse: "reuse-second" });
   expect(await cluster.waitForWorkflowRun("reuse-third")).toMatchObject({ phase: "Succeeded", jobs: kept });
 
-  await cluster.retryWorkflowRun("reuse-second");
+  await cluster.retryWorkflowRun("reuse-second", { ignoreContinuation: true });
   expect(await cluster.waitForWorkflowRun("reuse-second")).toMatchObject({ phase: "Succeeded", jobs: kept });
 }
 

@@ -317,7 +317,10 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
       },
     },
     spec: { action: "Retry", retry: { nodeFieldSelector: "job=a" } },
-    reports: [retry, { ...rerun, selector: "job=a" }],
+    reports: [
+      { ...retry, selector: "job=a" },
+      { ...rerun, selector: "job=a" },
+    ],
   },
   "a Retry of a run that was continued": {
     status: failed,

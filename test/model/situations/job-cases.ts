@@ -198,6 +198,7 @@ export function groupCases<Event>(
         { ...needsDone, needs: [] },
         { ...ifTrue, dependencies: [] },
         { type: "CANNOT_START", reason: "EnvironmentNotAllowed", message: containing('"live" is not allowed'), now },
+        { ...resolved, steps: ["set-up-job", "ship"] },
       ],
     }),
     "the job holds its group": [member("InProgress"), ...satisfied, resolved],
