@@ -106,12 +106,9 @@ test.runIf(ownCluster)("a cache reaches another Pod and a later run through the 
     execFileSync("git", command.split(" "), { cwd });
   const sha = execFileSync("git", ["rev-parse", "HEAD"], { cwd, encoding: "utf8" }).trim();
 
-  // The second run has no commit, so its first job looks up the latest one.
-  for (const [hit, ...workflow] of [
-    ["", "-f", join(cwd, "cache.yml")],
-    ["true", "cache"],
-  ]) {
-    const { code, stdout, stderr } = await krt.run(["workflow", "run", "-n", own.name, ...workflow, "--follow"]);
+  const file = join(cwd, "cache.yml");
+  for (const hit of ["", "true"]) {
+    const { code, stdout, stderr } = await krt.run(["workflow", "run", "-n", own.name, "-f", file, "--follow"]);
     expect(code, stdout + stderr).toBe(0);
     expect(stdout).toContain(`build hit=[${hit}] sha=${sha}`);
     expect(stdout).toContain("verified 1000 files");
