@@ -20,7 +20,10 @@ const hasWork = (work: Work): boolean => work !== undefined;
 /** A Retry that has nothing else to do runs no cleanup. */
 const reopensAnyJob = ({ jobs, reopens }: Planning): boolean => jobs.some(({ id }) => reopens(id));
 
-/** The order decides only which reason a job gets, except that the last two rules see the result of all others. */
+/**
+ * The first rule that reopens a job gives its reason, which a Skip uses to find the repeated jobs. The rules for
+ * stopped jobs come last, because they must see which jobs the other rules have reopened.
+ */
 export const rerunRules: readonly Rule[] = [
   {
     name: "Skipped",
