@@ -43,6 +43,12 @@ export const LogSnapshot = Type.Object(
   {
     items: Type.Array(LogItem, { description: "The records." }),
     cursor: Text("An opaque value that you pass back to resume after the last record."),
+    complete: Type.Optional(
+      Type.Unsafe<true>({
+        type: "boolean",
+        description: "Set on the last page of a finished log, so that you need not request an empty page.",
+      }),
+    ),
   },
   { description: "The log of a Run. It contains only the output of that Run's program." },
 );

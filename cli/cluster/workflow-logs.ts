@@ -6,6 +6,7 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import type { SharedWait } from "#sdk/logs/await-agent.ts";
 import type { LogItem, RunLogOptions } from "#sdk/logs/logs.ts";
+import { openAhead } from "#sdk/logs/open-ahead.ts";
 import { type Paint, paint } from "#sdk/text.ts";
 import { readFamily } from "#sdk/workflows/family.ts";
 import { type FollowSteps, followSteps } from "#sdk/workflows/follow-steps.ts";
@@ -91,7 +92,7 @@ export async function showWorkflowLogs(
   const lostCalls = startedSteps.missingCalls.filter((call) => !failed && isOfJob(call.job, job));
   for (const call of lostCalls) printer.reportLost(call.job, call.origin);
   if (follow) await followStepLogs(run, { startedSteps: steps, attempt, until }, printer, cluster);
-  else for (const step of steps) await printer.show(step);
+  else await printer.showInOrder(steps);
 
   printer.reportDeleted();
   // The jobs may have failed while their logs were followed.
@@ -228,15 +229,31 @@ class Printer {
   }
 
   async show(step: StepRun): Promise<void> {
-    if (!this.#settings.isWanted(step)) return;
+    if (this.#settings.isWanted(step)) await this.#print(step, this.#open(step, this.#cluster.env.interrupted));
+  }
 
-    const { runName, label, earlier } = step;
+  async showInOrder(steps: readonly StepRun[]): Promise<void> {
+    const wanted = steps.filter(this.#settings.isWanted);
+    const open = (step: StepRun, signal: AbortSignal) => this.#open(step, signal);
+    for (const [step, log] of openAhead(wanted, open, this.#cluster.env.interrupted)) await this.#print(step, log);
+  }
+
+  /** An earlier attempt has finished, so there is nothing to follow. */
+  #optionsOf({ earlier }: StepRun): RunLogOptions {
+    return earlier ? { ...this.#options, follow: false } : { ...this.#options, retryOpen: true };
+  }
+
+  #open(step: StepRun, signal: AbortSignal): ReturnType<typeof readLog> {
+    return readLog(step.runName, this.#optionsOf(step), this.#cluster, signal);
+  }
+
+  async #print(step: StepRun, log: ReturnType<typeof readLog>): Promise<void> {
+    const { label } = step;
     const { env } = this.#cluster;
-    // An earlier attempt has finished, so there is nothing to follow.
-    const options = earlier ? { ...this.#options, follow: false } : { ...this.#options, retryOpen: true };
+    const options = this.#optionsOf(step);
     const color = colors[this.#printedCount++ % colors.length] ?? "cyan";
     try {
-      const batches = await readLog(runName, options, this.#cluster, env.interrupted);
+      const batches = await log;
       // A followed log shows the start of a line without waiting for its end.
       for await (const items of options.follow ? batches : wholeLines(batches)) {
         if (env.interrupted.aborted) return;

@@ -21,8 +21,8 @@ export interface Entry {
 const batchEntries = 256;
 
 /**
- * Reads the records of a segment in batches, from a position to the current end of the log or to the start of an
- * attempt outside the segment. Returns the position that it reached.
+ * Reads the records of a segment in batches, from a position to the current end of the log or to the end of the
+ * segment. Returns the position that it reached.
  * @param how.oldestMs the earliest possible time of a record in the segment, in milliseconds since the epoch
  * @param how.grouped return records that share a line as one entry, unless some of them were already delivered
  */
@@ -102,6 +102,9 @@ export async function* readSegment(
       if (isPastSegment) break;
 
       appendRecords(entries, line, records);
+      // The rest of the Pod's log belongs to other Runs.
+      isPastSegment = records.some((record) => isEndOf(segment, record));
+      if (isPastSegment) break;
     }
 
     if (entries.length > 0) yield entries;
@@ -112,6 +115,9 @@ export async function* readSegment(
 
   return isSeeking ? { ...logPosition(), skipped: lastSeenSeq } : logPosition();
 }
+
+const isEndOf = ({ hasEndMarker, to }: Segment, { last, attempt }: RecordLine): boolean =>
+  Boolean(hasEndMarker && last) && attempt === to;
 
 /** The newest records of a segment. */
 export interface Tail {

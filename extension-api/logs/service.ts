@@ -72,7 +72,7 @@ export function createLogService(deps: ReaderDeps, limits: LogServiceLimits = de
           if (from === undefined) return await newest(reader, view.key, request.query.tailLines);
 
           await reader.startAt(from);
-          return await oldest(reader, view.key);
+          return await oldest(reader, view);
         } finally {
           await reader.close();
         }
@@ -122,7 +122,7 @@ async function newest(reader: RunLogReader, run: string, tailLines: number): Pro
 }
 
 /** With a cursor, records that do not fit are left for the next cursor. */
-async function oldest(reader: RunLogReader, run: string): Promise<LogSnapshot> {
+async function oldest(reader: RunLogReader, { key: run, hasEnded }: RunView): Promise<LogSnapshot> {
   let remainingBytes = maxItemBytes;
   let last = reader.logPosition;
   const items: LogItem[] = [];
@@ -136,7 +136,8 @@ async function oldest(reader: RunLogReader, run: string): Promise<LogSnapshot> {
     }
   }
 
-  return { items, cursor: encodeCursor(run, reader.logPosition) };
+  const cursor = encodeCursor(run, reader.logPosition);
+  return hasEnded && items.length > 0 ? { items, cursor, complete: true } : { items, cursor };
 }
 
 /** The bytes available for items in a snapshot's body. The rest of the body takes less than 1 KiB. */

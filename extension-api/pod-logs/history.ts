@@ -48,10 +48,29 @@ export class History {
   }
 }
 
+/** A response that is not read to its end closes its connection, and a new one costs more than this many bytes. */
+const maxDiscardedBytes = 256 * 1024;
+
 /** Yields the records of one log, or nothing if the log does not exist. */
 export async function* stored(open: OpenStored, range: StoredRange): AsyncGenerator<readonly StoredLine[]> {
   const lines = new StoredLines();
-  for await (const piece of await unlessMissing(open(range))) yield lines.push(piece);
+  const pieces = (await unlessMissing(open(range)))[Symbol.asyncIterator]();
+  try {
+    for (let next = await pieces.next(); !next.done; next = await pieces.next()) yield lines.push(next.value);
+  } finally {
+    await discardRest(pieces).catch(() => {}); // the reader has everything that it needs
+  }
+}
+
+async function discardRest(pieces: AsyncIterator<Buffer>): Promise<void> {
+  for (let bytes = 0; bytes < maxDiscardedBytes; ) {
+    const next = await pieces.next();
+    if (next.done) return;
+
+    bytes += next.value.length;
+  }
+
+  await pieces.return?.();
 }
 
 export async function unlessMissing(opening: Promise<AsyncIterable<Buffer>>): Promise<AsyncIterable<Buffer>> {

@@ -120,7 +120,8 @@ export class PodLog implements AgentLog {
   }
 
   async beginsMs(atMs: number): Promise<number | undefined> {
-    return beginningMs(this.#options.open, await this.#isRestarted(), atMs);
+    // This precedes most first reads, which can share the state that was read when the log was opened.
+    return beginningMs(this.#options.open, this.#isUsed ? await this.#isRestarted() : this.#state.restarts > 0, atMs);
   }
 
   onGrowth(fn: () => void): Cancel {
@@ -247,10 +248,9 @@ async function beginningMs(open: OpenStored, restarted: boolean, atMs: number): 
 /** Returns the timestamp of the first line in a range. */
 async function firstTime(open: OpenStored, range: StoredRange): Promise<number | undefined> {
   let first = "";
-  for await (const piece of await unlessMissing(open({ ...range, limitBytes: timeBytes }))) {
+  // Read to the end of the response, so that its connection can be used again.
+  for await (const piece of await unlessMissing(open({ ...range, limitBytes: timeBytes })))
     first += piece.toString("latin1");
-    if (first.length >= timeBytes) break;
-  }
 
   const ms = Date.parse(first.split(" ", 1)[0] ?? "");
   return Number.isNaN(ms) ? undefined : ms;

@@ -1,6 +1,7 @@
 import { linePrefix } from "#api/logs/record.ts";
 import type { AgentLog, LogBatch, NewestLines, Position } from "#extension-api/logs/ports.ts";
 import type { Cancel } from "#system/ports.ts";
+import type { RunSpans } from "../node/run-spans.ts";
 import { FileLog, type FileLogOptions } from "./line-file.ts";
 
 /** The log of an agent that this machine keeps in a file. */
@@ -8,16 +9,18 @@ export class AgentFileLog implements AgentLog {
   readonly podUid: string;
   readonly #file: FileLog;
   readonly #options: FileLogOptions;
+  readonly #spans: () => RunSpans | undefined;
 
-  constructor(podUid: string, options: FileLogOptions) {
+  constructor(podUid: string, options: FileLogOptions, spans: () => RunSpans | undefined = () => undefined) {
     this.podUid = podUid;
     this.#options = options;
+    this.#spans = spans;
     this.#file = new FileLog(options);
   }
 
   async newest(run: string, sinceMs: number): Promise<NewestLines> {
     const end = await this.#file.end();
-    return { end, batches: this.#file.backwards(prefixOf(run), end, sinceMs) };
+    return { end, batches: this.#file.backwards(prefixOf(run), end, sinceMs, this.#spans()?.of(run)) };
   }
 
   async has(position: Position | undefined): Promise<boolean> {
@@ -25,7 +28,7 @@ export class AgentFileLog implements AgentLog {
   }
 
   forwards(run: string, from: Position | undefined): AsyncIterable<LogBatch> {
-    return this.#file.forwards(prefixOf(run), from);
+    return this.#file.forwards(prefixOf(run), from, this.#spans()?.of(run));
   }
 
   beginsMs(): Promise<number | undefined> {

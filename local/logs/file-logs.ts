@@ -24,7 +24,7 @@ export function fileLogs(deps: {
 
       const path = deps.layout.containerLog(found, podContainers.agent);
       const onGrowth = (fn: () => void) => deps.logs.onGrowth(path, fn);
-      return new AgentFileLog(found, { path, files: deps.files, onGrowth });
+      return new AgentFileLog(found, { path, files: deps.files, onGrowth }, () => deps.logs.spansOf(path));
     },
   };
 }

@@ -2,6 +2,7 @@ import { RecordLine } from "#api/logs/record-line.ts";
 import { type LogBatch, type LogLine, type Position, PositionLostError } from "#extension-api/logs/ports.ts";
 import type { Cancel } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
+import type { LineIndex } from "../node/run-spans.ts";
 
 /**
  * An append-only log whose oldest lines are discarded. All offsets count from the first byte ever written. The adapter
@@ -38,7 +39,7 @@ const maxWindow = 1024 * 1024;
 
 /**
  * A container's log in files. Positions are the offsets at which lines start. Methods that take a `prefix` skip other
- * lines without decoding them.
+ * lines without decoding them, and do not read the parts that an `index` rules out.
  */
 export class FileLog {
   readonly #options: FileLogOptions;
@@ -88,10 +89,16 @@ export class FileLog {
   }
 
   /** Yields the lines before `end`, newest batch first. Lines older than `sinceMs` may be omitted. */
-  async *backwards(prefix: Buffer, end: Position, sinceMs: number): AsyncGenerator<readonly LogLine[]> {
+  async *backwards(
+    prefix: Buffer,
+    end: Position,
+    sinceMs: number,
+    index?: LineIndex,
+  ): AsyncGenerator<readonly LogLine[]> {
     let to = Number(end);
     for (let size = window; ; size = Math.min(2 * size, maxWindow)) {
       const start = this.#start();
+      to = index?.previous(to) ?? to;
       if (to <= start) return;
 
       const from = Math.max(start, to - size);
@@ -117,7 +124,7 @@ export class FileLog {
    * retained, it starts at the oldest line.
    * @throws PositionLostError if the position is not the start of a line
    */
-  async *forwards(prefix: Buffer, from: Position | undefined): AsyncGenerator<LogBatch> {
+  async *forwards(prefix: Buffer, from: Position | undefined, index?: LineIndex): AsyncGenerator<LogBatch> {
     const start = this.#start();
     const isRemoved = from !== undefined && isOffset(from) && Number(from) < start;
     if (from !== undefined && !isRemoved && !(await this.has(from))) {
@@ -129,6 +136,13 @@ export class FileLog {
     for (let size = window; offset < end; ) {
       // Skip data that is removed during the read.
       offset = Math.max(offset, this.#start());
+      const next = Math.min(end, index?.next(offset) ?? offset);
+      if (next > offset) {
+        offset = next;
+        yield { lines: [], end: String(offset) };
+        continue;
+      }
+
       const bytes = await this.#read(offset, Math.min(end, offset + size));
       const { lines, length } = linesOf(bytes, 0, offset, prefix);
       if (length === 0) {

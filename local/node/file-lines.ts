@@ -2,12 +2,15 @@ import { closeSync, fstatSync, ftruncateSync, openSync, renameSync, rmSync, writ
 import { isInside } from "#util/paths.ts";
 import { defaultLogLimits, endOf, type LogLimits, logSegments, rotatedPath } from "./log-segments.ts";
 import type { LineFiles } from "./pod-logs.ts";
+import { RunSpans } from "./run-spans.ts";
 
 interface OpenFile {
   readonly descriptor: number;
   /** The offset of this file in the log. */
   readonly start: number;
   size: number;
+  /** Shared by all files of the log. */
+  readonly spans: RunSpans;
 }
 
 /**
@@ -27,6 +30,11 @@ export class FileLines implements LineFiles {
     if (file.size > 0 && file.size + lines.length > this.#limits.fileBytes) file = this.#rotate(path, file);
     // Write synchronously, so that output printed before a crash of this process is in the file.
     write(file, lines);
+    file.spans.add(lines);
+  }
+
+  spansOf(path: string): RunSpans | undefined {
+    return this.#open.get(path)?.spans;
   }
 
   releaseBelow(directory: string): void {
@@ -43,20 +51,22 @@ export class FileLines implements LineFiles {
     this.#open.clear();
   }
 
-  #openFile(path: string): OpenFile {
+  #openFile(path: string, spans?: RunSpans): OpenFile {
     const start = endOf(logSegments(path).filter((segment) => segment.path !== path));
     const descriptor = openSync(path, "a", 0o600);
-    const file = { descriptor, start, size: fstatSync(descriptor).size };
+    const { size } = fstatSync(descriptor);
+    const file = { descriptor, start, size, spans: spans ?? new RunSpans(start + size) };
     this.#open.set(path, file);
     return file;
   }
 
-  #rotate(path: string, { descriptor, start }: OpenFile): OpenFile {
+  #rotate(path: string, { descriptor, start, spans }: OpenFile): OpenFile {
     closeSync(descriptor);
     this.#open.delete(path);
     renameSync(path, rotatedPath(path, start));
-    const next = this.#openFile(path);
+    const next = this.#openFile(path, spans);
     for (const old of logSegments(path).slice(0, -this.#limits.files)) rmSync(old.path, { force: true });
+    spans.forgetBefore(logSegments(path)[0]?.start ?? 0);
     return next;
   }
 }

@@ -2,6 +2,7 @@ import type { LogRecord } from "#api/logs/record.ts";
 import { recordsOf } from "#api/logs/record-line.ts";
 import type { BasePorts, Cancel } from "#system/ports.ts";
 import { isInside } from "#util/paths.ts";
+import type { RunSpans } from "./run-spans.ts";
 
 /** Appends to logs; the adapter is `file-lines.ts`. */
 export interface LineFiles {
@@ -10,6 +11,8 @@ export interface LineFiles {
    * @throws a disk error, in which case nothing was appended
    */
   append(path: string, lines: Uint8Array): void;
+  /** Returns undefined if it is not known where the log has the lines of each Run. */
+  spansOf?(path: string): RunSpans | undefined;
   /** Closes the files below a directory that is being removed. Only adapters that keep files open need it. */
   releaseBelow?(directory: string): void;
 }
@@ -72,6 +75,10 @@ export class PodLogs {
       readers.delete(reader);
       if (readers.size === 0 && this.#readers.get(path) === readers) this.#readers.delete(path);
     };
+  }
+
+  spansOf(path: string): RunSpans | undefined {
+    return this.#files.spansOf?.(path);
   }
 
   /** Closes the logs in a directory after its Pod is deleted. */

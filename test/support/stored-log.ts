@@ -16,6 +16,8 @@ export class StoredLog {
   /** The number of open streams. */
   open = 0;
   restarts = 0;
+  /** The bytes that readers have taken, and the responses that they have left before the end. */
+  readonly sent = { bytes: 0, abandoned: 0 };
   /** The queries received. */
   readonly queries: Query[] = [];
   /** While set, following streams deliver nothing, like a kubelet that has missed the end of a file. */
@@ -127,9 +129,12 @@ export class StoredLog {
             throw error;
           });
           if (result.done) close();
+          else this.sent.bytes += result.value.length;
           return result;
         },
         return: async () => {
+          if (open) this.sent.abandoned++;
+
           close();
           this.#wake();
           void pieces.return(undefined);

@@ -142,6 +142,8 @@ async function* pages(
   first: LogSnapshot,
   next: ((cursor: string) => Promise<LogSnapshot>) | undefined,
 ): AsyncGenerator<readonly LogItem[]> {
-  for (let page: LogSnapshot | undefined = first; page?.items.length; page = await next?.(page.cursor))
+  for (let page: LogSnapshot | undefined = first; page?.items.length; page = await next?.(page.cursor)) {
     yield page.items;
+    if (page.complete) return;
+  }
 }

@@ -21,13 +21,22 @@ export const runExecutionKind: ExecutionKind<Run> = {
 /** Yields a Run's log records, starting with its first attempt. */
 export function readRunLog(
   name: string,
-  { client, namespace, clock, random, timedOutRuntimes }: ClientContext & SharedWait,
-  { follow = true, signal, retryOpen }: LogOptions & Pick<RunLogOptions, "retryOpen"> = {},
+  context: ClientContext & SharedWait,
+  options: LogOptions = {},
 ): AsyncIterable<LogItem> {
   async function* batches() {
-    const logs = createLogs({ transport: client.transport, clock, random, timedOutRuntimes });
-    yield* await logs.getLogs(namespace, name, { follow, cursor: fromStart, retryOpen }).batches(signal);
+    yield* await openRunLog(name, context, options);
   }
 
-  return flatten(batches(), follow ? signal : undefined);
+  return flatten(batches(), options.follow === false ? undefined : options.signal);
+}
+
+/** Requests the beginning of a Run's log now, and the rest as it is read. */
+export function openRunLog(
+  name: string,
+  { client, namespace, clock, random, timedOutRuntimes }: ClientContext & SharedWait,
+  { follow = true, signal, retryOpen }: LogOptions & Pick<RunLogOptions, "retryOpen">,
+): Promise<AsyncIterable<readonly LogItem[]>> {
+  const logs = createLogs({ transport: client.transport, clock, random, timedOutRuntimes });
+  return logs.getLogs(namespace, name, { follow, cursor: fromStart, retryOpen }).batches(signal);
 }

@@ -8,8 +8,9 @@ import { withArchive } from "#kube/archive-client.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import type { LogOptions, OutputItem } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import type { SharedWait } from "#sdk/logs/await-agent.ts";
-import { readRunLog } from "#sdk/runs/handle.ts";
+import type { LogItem } from "#sdk/logs/logs.ts";
+import { openAhead } from "#sdk/logs/open-ahead.ts";
+import { openRunLog } from "#sdk/runs/handle.ts";
 import { readFamily } from "./family.ts";
 import { followSteps } from "./follow-steps.ts";
 import { type StepRun, stepRuns } from "./step-runs.ts";
@@ -30,7 +31,8 @@ export async function* readWorkflowLog(
   const { steps: startedSteps, missingCalls } = stepRuns(run, await readFamily(run, context));
   for (const { job, origin } of missingCalls) yield unreadable([job], 1, describeLostLog(origin), context);
   if (!follow || hasEnded(run.status?.phase)) {
-    for (const step of startedSteps) yield* readStepLog(step, context, { follow: false, signal });
+    const open = ({ runName }: StepRun, signal: AbortSignal) => openRunLog(runName, context, { follow: false, signal });
+    for (const [step, log] of openAhead(startedSteps, open, signal)) yield* readStepLog(step, log, context, signal);
     yield* summaryNotice(run, context);
     return;
   }
@@ -41,7 +43,8 @@ export async function* readWorkflowLog(
   const merged = new PassThrough({ objectMode: true });
   setMaxListeners(0, merged, stopSignal);
   const show = async (step: StepRun) => {
-    for await (const item of readStepLog(step, context, { follow: !step.earlier, signal: stopSignal })) {
+    const log = openRunLog(step.runName, context, { follow: !step.earlier, signal: stopSignal, retryOpen: true });
+    for await (const item of readStepLog(step, log, context, stopSignal)) {
       if (!merged.write(item)) await once(merged, "drain", { signal: stopSignal });
     }
   };
@@ -70,15 +73,21 @@ function* summaryNotice(run: WorkflowRun | undefined, { clock }: ClientContext):
 
 /** If a step's log cannot be read, yields a message instead, so that the other logs are still shown. */
 async function* readStepLog(
-  { runName, path, attempt, unconfirmed, origin }: StepRun,
-  context: ClientContext & SharedWait,
-  options: LogOptions,
+  { path, attempt, unconfirmed, origin }: StepRun,
+  log: Promise<AsyncIterable<readonly LogItem[]>>,
+  context: ClientContext,
+  signal: AbortSignal | undefined,
 ): AsyncGenerator<OutputItem> {
   try {
-    for await (const item of readRunLog(runName, context, { ...options, retryOpen: true }))
-      yield { ...item, step: path };
+    for await (const items of await log) {
+      for (const item of items) {
+        if (signal?.aborted) return;
+
+        yield { ...item, step: path };
+      }
+    }
   } catch (error) {
-    if (options.signal?.aborted || (unconfirmed && isNotFound(error))) return;
+    if (signal?.aborted || (unconfirmed && isNotFound(error))) return;
     if (!(error instanceof StatusError)) throw error;
 
     yield unreadable(path, attempt, origin && isNotFound(error) ? describeLostLog(origin) : error.message, context);

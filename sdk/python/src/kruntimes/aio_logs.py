@@ -69,7 +69,7 @@ async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogL
                     for line in filter(None, map(requests.log_line, page["items"])):
                         yield line
                     cursor, failures = page.get("cursor") or cursor, 0
-                    is_whole = follow or not page["items"]
+                    is_whole = follow or not page["items"] or page.get("complete", False)
             if is_whole:
                 return
         except KruntimesError as error:

@@ -96,7 +96,7 @@ class AsyncWorkflowLog:
                 for line in filter(None, map(requests.log_line, page["items"])):
                     yield StepLogLine(**vars(line), step=step.position.path)
                 self._cursors[step.run] = page["cursor"]
-                if not page["items"]:
+                if not page["items"] or page.get("complete"):
                     break
         except TransportError:
             if is_last:

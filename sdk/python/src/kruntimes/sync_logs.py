@@ -70,7 +70,7 @@ def run_logs(api: Api, name: str, follow: bool) -> Iterator[LogLine]:
                     for line in filter(None, map(requests.log_line, page["items"])):
                         yield line
                     cursor, failures = page.get("cursor") or cursor, 0
-                    is_whole = follow or not page["items"]
+                    is_whole = follow or not page["items"] or page.get("complete", False)
             if is_whole:
                 return
         except KruntimesError as error:
