@@ -7,6 +7,7 @@ import { createRecorder } from "#kube/events.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
 import type { BasePorts } from "#system/ports.ts";
 import { createNode, type LocalNode } from "./node/node.ts";
+import { watchRunActivity } from "./node/run-activity.ts";
 import { systemDirectories } from "./node/system-directories.ts";
 import { systemProcesses } from "./node/system-processes.ts";
 import type { ServedApi } from "./serve-api.ts";
@@ -51,7 +52,13 @@ export async function startControlLoops(
   const controllers = createControllers(
     { ...deps, client: served.controllerClient, recorder, archive },
     {
-      pool: { ...options.pool, image: platformImage, clusterUid: system.metadata.uid, keepsPodsForFailedJobs: true },
+      pool: {
+        ...options.pool,
+        image: platformImage,
+        clusterUid: system.metadata.uid,
+        keepsPodsForFailedJobs: true,
+        activityOf: watchRunActivity(clock),
+      },
       workflow: { workspaceTtlSeconds: options.jobWorkspaceTtlSeconds ?? defaultJobWorkspaceTtlSeconds },
       actions: { ttlSeconds: actionTtlSeconds },
       archive: options.archive,

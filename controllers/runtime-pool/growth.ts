@@ -4,6 +4,8 @@
  * While work is waiting, the pool adds four Pods for each full second that most of its current Runs have lasted, and
  * all Pods that it needs after five seconds. A long queue of shorter Runs gets the Pods that would finish it in 15
  * seconds, and at least one Pod for each minute that it has waited.
+ *
+ * Pods that share one machine add no cores. While all of their Runs use the CPU, the pool needs only a slot per core.
  */
 import { isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
@@ -23,6 +25,19 @@ const queueTargetMs = 15_000;
 /** No event reports that Runs have become older. A pass examines every Pod, so a large pool waits 1 ms for each. */
 const minPollMs = 250;
 
+/** Two observations of a program show whether it is waiting. */
+const activityPollMs = 100;
+
+/** What the processes of a Run are doing. */
+export type RunActivity = "Computing" | "Waiting" | "NoProgram";
+
+/** The machine that all Pods of a pool run on. */
+export interface Machine {
+  readonly cores: number;
+  readonly slotsPerPod: number;
+  activityOf(runUid: string): RunActivity;
+}
+
 /** The work that has not fitted on the pool's Pods since some time. */
 export interface Queue {
   readonly since: number;
@@ -34,6 +49,8 @@ export interface Queue {
 export interface Start {
   readonly run: number | undefined;
   readonly job: number | undefined;
+  /** The Run's UID, unless it is a session or a function, or is waiting for its next attempt. */
+  readonly task?: string | undefined;
 }
 
 export interface ObservedGrowth {
@@ -43,12 +60,44 @@ export interface ObservedGrowth {
   readonly pods: readonly { readonly pod: Pod; readonly starts?: readonly Start[] }[];
   /** The number of Runs on each Pod, including the waiting Runs that it is about to get. */
   readonly runCounts: readonly number[];
+  readonly machine?: Machine | undefined;
 }
 
 /** Returns the number of Pods to which the waiting work can grow the pool now. */
 export function limitGrowth(observed: ObservedGrowth, time: ReconcileTimer): number {
-  const { queue, waitingPods } = observed;
   const measuredMs = estimateRunMs(observed, time.now);
+  const limit = limitByDuration(observed, measuredMs, time);
+  const { machine, pods } = observed;
+  if (machine === undefined || measuredMs === undefined) return limit;
+
+  // Observing the machine costs CPU time, so it begins only just before the pool would grow.
+  const mayGrow = limit > pods.length || measuredMs >= secondMs / 2;
+  return mayGrow ? Math.min(limit, limitByCores(observed, machine, time)) : limit;
+}
+
+function limitByCores({ pods, runCounts }: ObservedGrowth, machine: Machine, time: ReconcileTimer): number {
+  // Work that does not fit into a free slot needs memory, disk space or a Pod without some other Run.
+  if (runCounts.some((count) => count < machine.slotsPerPod)) return Number.POSITIVE_INFINITY;
+
+  const starts = pods.flatMap(({ starts = [] }) => starts);
+  const usesCpu = (start: Start) => {
+    const activity = start.task === undefined ? "Waiting" : machine.activityOf(start.task);
+    // Before and after its program, a Run usually needs the CPU too. If that takes long, it is waiting for a transfer.
+    return activity === "NoProgram" ? ageOf(start, time.now) < longRunMs : activity === "Computing";
+  };
+
+  if (!starts.every(usesCpu)) return Number.POSITIVE_INFINITY;
+
+  time.wakeAt(time.now + activityPollMs);
+
+  // The waiting work may be brief, or may be what the running programs need in order to finish.
+  const oldRuns = starts.filter((start) => ageOf(start, time.now) >= minuteMs);
+  const isStalled = oldRuns.length >= runCounts.reduce((sum, count) => sum + count, 0);
+  return Math.max(Math.ceil(machine.cores / machine.slotsPerPod), pods.length + Number(isStalled));
+}
+
+function limitByDuration(observed: ObservedGrowth, measuredMs: number | undefined, time: ReconcileTimer): number {
+  const { queue, waitingPods } = observed;
   const runMs = measuredMs ?? secondMs;
   if (runMs >= longRunMs) return Number.POSITIVE_INFINITY;
 

@@ -87,6 +87,7 @@ function planShared(
     contenders: [...context.state.contenders.values()].flat(),
     keepsFailedJobs: context.settings.keepsPodsForFailedJobs === true,
     nodeOf: (pod: Pod) => nodeOf(context, pod),
+    activityOf: context.settings.activityOf,
     queue: timers.queue,
     idleSince: timers.unneededSince,
   };

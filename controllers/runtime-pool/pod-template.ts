@@ -12,6 +12,7 @@ import { storeAccess } from "#stores/descriptors.ts";
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersArgs } from "#stores/previous-clusters.ts";
 import { stableJson } from "#util/json.ts";
+import type { Machine } from "./growth.ts";
 import { identityName } from "./identity.ts";
 import { limitArgs } from "./limit-args.ts";
 import {
@@ -38,6 +39,8 @@ export interface PoolSettings {
   readonly hasArchive?: boolean;
   /** Whether all autoscaling keeps a Pod for the files of a failed job. An idle Pod of a local cluster costs little. */
   readonly keepsPodsForFailedJobs?: boolean;
+  /** Observes the programs of Runs. Only a local cluster can do that. */
+  readonly activityOf?: Machine["activityOf"];
   /** Whether the API server has Node objects, which can be cordoned. Default: true if `cluster` is set. */
   readonly hasNodes?: boolean;
   /** Absent for a local cluster. */

@@ -19,7 +19,7 @@ import { parseTime } from "#util/time.ts";
 import { autoscale, type ScalePlan } from "./autoscale.ts";
 import { type Contender, footprintOf, isInTheWayOf, mustGiveWayTo, wantsReplicaOf } from "./contention.ts";
 import { isStranded, type PlacedSet, type Split, splitCordoned, withCordoned } from "./cordon.ts";
-import { limitGrowth, type Queue } from "./growth.ts";
+import { limitGrowth, type Machine, type Queue } from "./growth.ts";
 import {
   acceptsWork,
   isInactive,
@@ -48,6 +48,7 @@ export interface ObservedSharedPods {
   readonly contenders: readonly Contender[];
   readonly keepsFailedJobs: boolean;
   nodeOf(pod: Pod): Node | undefined;
+  readonly activityOf?: Machine["activityOf"] | undefined;
   /** The results of the previous pass. */
   readonly queue: Queue | undefined;
   readonly idleSince: ReadonlyMap<Size, IdleSince>;
@@ -198,12 +199,12 @@ function gatherMainScaling(pool: ObservedSharedPods, group: Group, allowance: nu
 
 /** A pool grows slowly if it shares the cluster, or if its Pods share the cores of one machine. */
 function gatherGrowthLimit(
-  { runtime, demand }: ObservedSharedPods,
+  { runtime, demand, activityOf }: ObservedSharedPods,
   queue: Queue,
   time: ReconcileTimer,
 ): Pick<ObservedScaling, "limitGrowth"> {
-  const sharesCores = runtime.metadata.annotations?.[sharedCoresAnnotation] !== undefined;
-  if (!hasSizes(runtime.spec) && !sharesCores) return {};
+  const cores = runtime.metadata.annotations?.[sharedCoresAnnotation];
+  if (!hasSizes(runtime.spec) && cores === undefined) return {};
 
   // Spare slots alone are added without a limit.
   const waiting = demand.get(templateSize);
@@ -211,7 +212,8 @@ function gatherGrowthLimit(
 
   const slotsPerPod = capacityOfSize(templateSize, sizingOf(runtime.spec)).runs || 1;
   const waitingPods = waiting.count / slotsPerPod;
-  return { limitGrowth: (load) => limitGrowth({ ...load, queue, waitingPods }, time) };
+  const machine = activityOf && Number(cores) > 0 ? { cores: Number(cores), slotsPerPod, activityOf } : undefined;
+  return { limitGrowth: (load) => limitGrowth({ ...load, queue, waitingPods, machine }, time) };
 }
 
 function isOutdatedLarger({ hash }: ObservedSharedPods, { set }: PlacedSet): boolean {

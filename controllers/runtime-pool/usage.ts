@@ -97,7 +97,8 @@ export function poolUsage(informers: Informers) {
     !hasIsolatedPod(workspace) &&
     savesWorkspaces(informers.runtimes.get(objectKey(workspace.metadata.namespace, workspace.spec.runtime))?.spec);
 
-  function startOf({ metadata, spec, status }: Run): Start {
+  function startOf(run: Run): Start {
+    const { metadata, spec, status } = run;
     const workspace = informers.workspaces.get(objectKey(metadata.namespace, spec.workspace?.name));
     const boundAt = workspace && isOfJob(workspace) ? parseTime(workspace.status?.boundTime) : undefined;
     // The first Run of a job exists before the job has a Pod.
@@ -107,6 +108,7 @@ export function poolUsage(informers: Informers) {
     return {
       run: status?.phase === "Scheduled" ? undefined : parseTime(status?.startTime ?? lastAttemptStart),
       job: isLaterStep ? boundAt : undefined,
+      task: isTask(run) ? metadata.uid : undefined,
     };
   }
 
