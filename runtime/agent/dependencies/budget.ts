@@ -12,10 +12,14 @@ export interface UnusedInstallation {
 const maxCount = 32;
 const maxBytes = 10 * 2 ** 30;
 const shareOfVolume = 1 / 4;
+/** A volume without a size shares its disk with other Pods, and nothing reports that it is full. */
+const maxBytesWithoutCapacity = 2 * 2 ** 30;
 
 /** Returns the keys to remove. The most recently used installation is kept, or a large one would never be reused. */
 export function overBudget(unused: readonly UnusedInstallation[], capacityBytes: number): string[] {
-  let leftBytes = Math.min(maxBytes, capacityBytes * shareOfVolume);
+  let leftBytes = Number.isFinite(capacityBytes)
+    ? Math.min(maxBytes, capacityBytes * shareOfVolume)
+    : maxBytesWithoutCapacity;
   const keys: string[] = [];
   let count = 0;
 
