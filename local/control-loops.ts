@@ -6,6 +6,7 @@ import { namespaces } from "#kube/builtin.ts";
 import { createRecorder } from "#kube/events.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
 import type { BasePorts } from "#system/ports.ts";
+import { FinishedJobs } from "./node/finished-jobs.ts";
 import { createNode, type LocalNode } from "./node/node.ts";
 import { watchRunActivity } from "./node/run-activity.ts";
 import { systemDirectories } from "./node/system-directories.ts";
@@ -83,9 +84,10 @@ export async function startControlLoops(
 
   // 3. Start them together.
   const shutdown = new AbortController();
+  const trimming = new FinishedJobs({ ...deps, layout }).run(shutdown.signal);
   cleanup.defer(async () => {
     shutdown.abort();
-    await Promise.all([scheduler.stop(), controllers.stop(), replicaSets.stop(), node.stop()]);
+    await Promise.all([trimming, scheduler.stop(), controllers.stop(), replicaSets.stop(), node.stop()]);
   });
   await Promise.all([
     node.start(shutdown.signal),
