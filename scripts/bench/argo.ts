@@ -11,6 +11,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { namesOf, wholeNumber } from "../options.ts";
 import { type Comparison, podsWith, secondsOf } from "./argo/comparison.ts";
 import { compareIsolatedJobs } from "./argo/isolated-jobs.ts";
+import { comparePooled } from "./argo/pooled.ts";
 import { prepareArgo } from "./argo/prepare.ts";
 import { compareProject, projectRows } from "./argo/project.ts";
 import { compareShortSteps, shortStepRows } from "./argo/short-steps.ts";
@@ -29,9 +30,10 @@ interface Options {
   readonly only?: ReadonlySet<string>;
   readonly projectImage?: string;
   readonly podPerStep: boolean;
+  readonly hotWorkers?: number;
 }
 
-const rows = [...shortStepRows, "idle", ...sleepingJobRows, ...projectRows, "isolated"];
+const rows = [...shortStepRows, "idle", ...sleepingJobRows, ...projectRows, "isolated", "pooled"];
 
 export const addOptions = (command: Command): Command =>
   command
@@ -39,6 +41,7 @@ export const addOptions = (command: Command): Command =>
     .option("--repeats <number>", "number of samples for each workflow", wholeNumber(1), 3)
     .option("--only <names>", `only measure these rows, separated by commas: ${rows.join(", ")}`, namesOf(rows))
     .option("--project-image <image>", "an image for Argo with Python and the packages of examples/revenue")
+    .option("--hot-workers <number>", "add the row pooled, with this many of Argo's hot workers", wholeNumber(1))
     .option("--no-pod-per-step", "skip the slow samples in which Argo starts a Pod for each step");
 
 /** CPU time and memory are known only for processes on this machine. */
@@ -73,13 +76,16 @@ async function addIdleCost(target: Target, table: Table): Promise<void> {
 export async function measure(table: Table, cleanup: AsyncDisposableStack, options: Options): Promise<void> {
   if (!process.env.KUBECONFIG) throw new Error("The benchmark puts a cluster under load. Select it with KUBECONFIG.");
 
-  const { namespace, repeats, only, projectImage } = options;
+  const { namespace, repeats, only, projectImage, hotWorkers } = options;
   const isSelected = (row: string): boolean => only?.has(row) ?? true;
   const hasProjectRows = projectRows.some(isSelected);
   if (hasProjectRows && !projectImage)
     throw new Error(
       "Argo needs an image for the pandas project. Pass --project-image, or select other rows with --only.",
     );
+
+  if (only?.has("pooled") && hotWorkers === undefined)
+    throw new Error("The row pooled needs the size of Argo's pool. Pass --hot-workers.");
 
   const target = { client: connectTo(cleanup).client, namespace };
   const settings = await prepareArgo(target, cleanup);
@@ -106,4 +112,5 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
   if (hasProjectRows && projectImage)
     await compareProject({ ...comparison, settings: { ...settings, image: projectImage } }, cleanup);
   if (isSelected("isolated")) await compareIsolatedJobs(comparison, cleanup);
+  if (isSelected("pooled") && hotWorkers !== undefined) await comparePooled(comparison, hotWorkers, cleanup);
 }

@@ -48,6 +48,11 @@ import_peer_images() {
 install_argo() {
   mkdir -p "$argo_manifests"
   cp "$here/manifests/argo.yaml" "$argo_manifests/kustomization.yaml"
+  # An earlier release would reject the setting.
+  if [ -d "$argo/manifests/components/hot-workers" ]; then
+    sed -i -e 's/"nodeEvents: { enabled: false }/&\\nhotWorkers: { enabled: true }/' \
+      -e '$a components: [../components/hot-workers]' "$argo_manifests/kustomization.yaml"
+  fi
   kube apply --server-side --kustomize "$argo_manifests" >/dev/null
   kube rollout status deployment/workflow-controller --namespace "$namespace" --timeout 5m >/dev/null
   say "Argo Workflows is installed"

@@ -26,9 +26,14 @@ export async function prepareArgo({ client, namespace }: Target, cleanup: AsyncD
   if (endpoint === undefined || credentialsSecretName === undefined)
     throw new Error('Runtime "bash" does not use the included store');
 
-  const rule = { apiGroups: [argoWorkflows.group], resources: ["workflowtaskresults"], verbs: ["create", "patch"] };
+  // A hot worker also watches for tasks, and claims them.
+  const [apiGroups, read] = [[argoWorkflows.group], ["get", "list", "watch"]];
+  const rules = [
+    { apiGroups, resources: ["workflowtaskresults"], verbs: [...read, "create", "patch", "delete"] },
+    { apiGroups, resources: ["workflowtasksets"], verbs: read },
+  ];
   await create(serviceAccounts, {});
-  await create({ ...roleBindings, kind: "Role", plural: "roles" }, { rules: [rule] });
+  await create({ ...roleBindings, kind: "Role", plural: "roles" }, { rules });
   await create(roleBindings, {
     roleRef: { apiGroup: roleBindings.group, kind: "Role", name },
     subjects: [{ kind: "ServiceAccount", name, namespace }],
