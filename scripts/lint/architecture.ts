@@ -207,6 +207,7 @@ export const adapters: readonly string[] = [
   "local/logs/log-file.ts",
   "local/node/file-lines.ts",
   "local/node/log-segments.ts",
+  "local/node/run-activity.ts",
   "local/node/system-directories.ts",
   "local/node/system-processes.ts",
   "local/apiserver/openapi/model-files.ts",
