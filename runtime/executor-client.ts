@@ -1,7 +1,7 @@
 /**
  * The port through which the agent starts, follows and stops processes. It has two adapters, which pass the same
- * contract tests. `grpc-executor-client.ts` talks to the Pod's executor (or a custom Runtime Server), and
- * `simulated-executor.ts` runs programs described as data under a {@link Clock}.
+ * contract tests. `link/remote-executor.ts` sends these types to the Pod's executor, and
+ * `testing/simulated-executor.ts` runs programs described as data under a {@link Clock}.
  */
 
 import type { RunUsage } from "#api/kinds/limits.ts";
@@ -112,7 +112,7 @@ export interface ExecuteRequest extends AccountRequest {
   readonly readOnlyPaths?: readonly string[];
   /** Whether a confined program must not read or write the files in /tmp. */
   readonly deniesTmp?: boolean;
-  /** How long the server may wait between reads of the program's output, to receive many small writes at once. */
+  /** How long the executor may wait between reads of the program's output, to receive many small writes at once. */
   readonly readIntervalMs?: number;
   /** A short description for people, which {@link ExecutorClient.list} returns. */
   readonly description?: string;
@@ -176,9 +176,7 @@ export interface ExecutionSummary extends ExecutionId {
   readonly startTime: number;
   /** Sequence number of the newest event; 0 before the first. */
   readonly lastSeq: number;
-  /**
-   * The ID of the main process in the executor's container. Absent before it starts, or if a Custom server omits it.
-   */
+  /** The ID of the main process in the executor's container. Absent before it starts. */
   readonly pid?: number;
   /** See {@link ExecuteRequest.description}. */
   readonly description?: string;
@@ -196,7 +194,7 @@ export interface ExecutorHealth {
   readonly bootId: string;
   /** When the executor started; milliseconds since the epoch. */
   readonly bootTime: number;
-  /** Whether it runs operations of sessions. A Custom server may not. */
+  /** Whether it runs operations of sessions. */
   readonly operations?: boolean;
   /**
    * The owners that may still have processes. See {@link ExecuteRequest.backgroundOwner}. Absent if the executor never
@@ -302,7 +300,7 @@ export interface ExecutorClient {
    * Sends a signal to the process group of a running operation.
    *
    * @throws {ExecutionNotFoundError} the operation is unknown, or its main process has exited.
-   * @throws {SignalUnsupportedError} the server cannot send this signal.
+   * @throws {SignalUnsupportedError} the executor cannot send this signal.
    */
   signal(request: SignalRequest): Promise<void>;
 
@@ -369,7 +367,7 @@ export class ExecutionNotFoundError extends Error {
   }
 }
 
-/** The server does not know the signal, or is a Custom server that cannot send signals. */
+/** The executor does not know the signal. */
 export class SignalUnsupportedError extends Error {
   override readonly name = "SignalUnsupportedError";
 

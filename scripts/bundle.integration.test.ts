@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { parse } from "acorn";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { programsVariable } from "#test/integration/support/entry.ts";
 import { launch, stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp } from "./build/app.ts";
@@ -46,7 +46,7 @@ test("a bundled executor serves until it is asked to stop", async () => {
     log += data;
   });
   await expect.poll(() => log).toMatch(/"message":"serving"/);
-  const client = new GrpcExecutorClient(socket);
+  const client = connectExecutor(socket);
   expect(await client.health()).toMatchObject({ healthy: true });
   client.close();
   child.kill("SIGTERM");

@@ -7,7 +7,6 @@ import { dirname, join } from "node:path";
 import { renderChartCrds, renderCrds } from "./generate-crds.ts";
 import { renderPlots } from "./generate-plots.ts";
 import { renderPolicies } from "./generate-policies.ts";
-import { generatedProtoFiles } from "./generate-proto.ts";
 import { renderPythonClient } from "./generate-python-client.ts";
 import { renderPythonModels } from "./generate-python-models.ts";
 import { renderReference } from "./generate-reference.ts";
@@ -36,7 +35,6 @@ const generators: readonly Generator[] = [
   { render: renderPathCounts, folders: [] },
   { render: renderRerunTable, folders: [] },
   { render: renderPlots, folders: ["docs/operations/plots"] },
-  { render: generatedProtoFiles, folders: ["runtime/proto/gen"] },
   { render: renderPythonClient, folders: [] },
   { render: renderPythonModels, folders: [] },
   { render: renderSchema, folders: [] },

@@ -415,7 +415,7 @@ export const RuntimeSpec = Type.Object(
           type: Type.Optional(
             Enum(["Injected", "Custom"], {
               description:
-                "How Runs are executed. With `Injected`, kruntimes copies its own program launcher (the executor) into your container. With `Custom`, your image must implement the executor's gRPC API.",
+                "How Runs are executed. With `Injected`, kruntimes copies its own program launcher (the executor) into your container. `Custom` is not supported.",
               default: "Injected",
             }),
           ),

@@ -118,7 +118,7 @@ const seq = Count(
 const events = messages(
   {
     started: message("The command has started.", {
-      pid: Type.Optional(Count("The process ID. A custom server may not report it.")),
+      pid: Type.Optional(Count("The process ID.")),
     }),
     output: message("The payload is output of the operation.", {
       stream: Enum(["stdout", "stderr"], { description: "The stream that the output was written to." }),

@@ -7,7 +7,7 @@ import { OperationId, type SessionFeature } from "./feature.ts";
 
 export const ProcessInfo = Model("ProcessInfo", "A command that is running in a session.", {
   id: Text("The ID of the command, which you pass to `attach` and `signal`."),
-  pid: Type.Optional(Count("The process ID, as `ps` shows it in the session. A custom server may not report it.")),
+  pid: Type.Optional(Count("The process ID, as `ps` shows it in the session.")),
   command: Text("The command string or the arguments, cut to 500 characters."),
   background: Flag("Whether the command runs in the background."),
   terminal: Flag("Whether the command runs on a terminal."),

@@ -12,9 +12,7 @@ import { type ServeOptions, serveHttp } from "#process/http-server.ts";
 import { probeRoutes } from "#process/probes.ts";
 import { directorySize, diskUsage } from "#runtime/executor/usage/disk-reader.ts";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
-import { directChannel } from "#runtime/link/direct-channel.ts";
-import { lazyGrpcChannel } from "#runtime/link/lazy-grpc.ts";
-import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
 import { createStreamSink } from "#runtime/logs/stream-sink.ts";
@@ -103,7 +101,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
     return;
   }
 
-  const executor = new RemoteExecutor(directChannel(flags.socket, lazyGrpcChannel(flags.socket), systemClock));
+  const executor = connectExecutor(flags.socket);
   const disk = await chooseDisk(flags.workspaceRoot);
   const files = await openSystemFiles(flags.workspaceRoot, disk);
   const volume = (view: SystemFiles) => ({

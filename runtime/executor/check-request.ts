@@ -8,12 +8,12 @@ import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/execut
  * @throws {InvalidExecuteRequestError} naming the first invalid field and how to fix it.
  */
 export function checkRequest(request: ExecuteRequest): void {
-  if (request.runUid === "" || request.runUid.length > 256) reject("run_uid", "must be 1 to 256 characters");
+  if (request.runUid === "" || request.runUid.length > 256) reject("runUid", "must be 1 to 256 characters");
 
-  checkText("run_uid", request.runUid);
+  checkText("runUid", request.runUid);
   if (!Number.isInteger(request.attempt) || request.attempt < 1) reject("attempt", "must be a positive integer");
 
-  checkPath("working_dir", request.workingDir);
+  checkPath("workingDir", request.workingDir);
   if (request.script !== undefined) checkPath("script", request.script);
 
   request.interpreter?.forEach((word, index) => {
@@ -26,11 +26,11 @@ export function checkRequest(request: ExecuteRequest): void {
     reject("args", "must start with the name of a program when there is no script; set script or args");
   }
 
-  checkText("path_prefix", request.pathPrefix ?? "");
-  for (const path of request.allowedPaths ?? []) checkPath("allowed_paths", path);
-  for (const path of request.readOnlyPaths ?? []) checkPath("read_only_paths", path);
+  checkText("pathPrefix", request.pathPrefix ?? "");
+  for (const path of request.allowedPaths ?? []) checkPath("allowedPaths", path);
+  for (const path of request.readOnlyPaths ?? []) checkPath("readOnlyPaths", path);
   checkVariables("env", request.env);
-  checkVariables("platform_env", request.platformEnv ?? {});
+  checkVariables("platformEnv", request.platformEnv ?? {});
 }
 
 function checkVariables(field: string, variables: Readonly<Record<string, string>>): void {

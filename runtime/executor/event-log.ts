@@ -3,7 +3,7 @@
  * simulated double.
  */
 import type { ExecutionEvent, ExecutionExit, OutputStream } from "#runtime/executor-client.ts";
-import { eventCost, outputChunkBytes, sharedTimestampMs } from "#runtime/proto/limits.ts";
+import { eventCost, outputChunkBytes, sharedTimestampMs } from "#runtime/link/limits.ts";
 
 /**
  * Events in order of arrival, numbered from 1. No event is dropped before it is acknowledged. Instead, the log reports

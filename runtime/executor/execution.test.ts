@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { sleep } from "#system/ports.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { startExecutor } from "./main.ts";
@@ -12,7 +12,7 @@ test("leftover processes have a second to exit, counting only time while their o
   const clock = new VirtualClock();
   const ticking = setInterval(() => clock.advance(25), 1);
   const executor = await startExecutor({ socketPath, interpreter: "bash", clock, retainedBytes: 1 });
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   onTestFinished(async () => {
     client.close();
     await executor.stop(0);

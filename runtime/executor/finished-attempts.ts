@@ -16,7 +16,7 @@ export class FinishedAttempts {
 
   /**
    * @param limit how many Runs, and operations of each attempt, are remembered. The oldest are dropped first. A start
-   * cannot arrive later than its RPC deadline.
+   * cannot arrive later than its call's deadline.
    */
   constructor(limit = 10_000) {
     this.#limit = limit;

@@ -4,16 +4,13 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { setImmediate as turn } from "node:timers/promises";
-import { Client, credentials, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { killExecutorProcesses } from "#runtime/executor/leftovers.ts";
 import { loadLibc } from "#runtime/executor/libc.ts";
 import { startExecutor } from "#runtime/executor/main.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { type ExecutionEvent, ExecutorUnavailableError } from "#runtime/executor-client.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
-import { services } from "#runtime/proto/gen/schema.gen.ts";
-import { definitionOf } from "#runtime/proto/grpc.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { shellSubject } from "#runtime/testing/conformance.ts";
 import { eventsOf, exitOf, outputOf, until, untilFirstOutput } from "#runtime/testing/conformance-tools.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
@@ -37,7 +34,7 @@ async function inProcess(socketPath: string) {
 test("SIGTERM kills all executions, reports the executor as the cause, and leaves nothing behind", async () => {
   const socketPath = `${directory}/term`;
   const executor = await startTestExecutor(socketPath);
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   const { request } = shellSubject(client, `${directory}/programs`);
   const obeysSigterm = await request(forever);
   const ignoresSigterm = await request({ ...forever, onSigterm: "ignores" });
@@ -64,7 +61,7 @@ test("SIGTERM kills all executions, reports the executor as the cause, and leave
 test("the leftovers of a hard-killed executor are stopped before its successor serves", async () => {
   const socketPath = `${directory}/kill`;
   const first = await startTestExecutor(socketPath);
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   const execution = await shellSubject(client, `${directory}/programs`).request(forever);
   await client.execute(execution);
   await untilFirstOutput(client, execution);
@@ -88,7 +85,7 @@ test("a local node can stop an executor's leftovers, and nothing else", async ()
   );
   if (own === undefined || other === undefined) throw new Error("two executors");
 
-  const clients = [own, other].map((executor) => new GrpcExecutorClient(executor.socketPath));
+  const clients = [own, other].map((executor) => connectExecutor(executor.socketPath));
   for (const client of clients) {
     const execution = await shellSubject(client, `${directory}/programs`).request(forever);
     await client.execute(execution);
@@ -107,7 +104,7 @@ test("an image without the interpreter is unhealthy with advice, until the inter
   const command = `${directory}/late-interpreter`;
   const socketPath = `${directory}/unhealthy`;
   const executor = await startExecutor({ socketPath, command: [command], log: silentLogger });
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   expect(await client.health()).toMatchObject({
     healthy: false,
     message: `${command} from spec.server.command was not found in the image`,
@@ -135,7 +132,7 @@ test.each([
     log: silentLogger,
     loadLibc: load,
   });
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   const id = { runUid: "u", attempt: 1 };
   const args = [
     "bash",
@@ -153,7 +150,7 @@ test.each([
 test("without the C library a terminal is rejected, because its descriptor would leak", async () => {
   const socketPath = `${directory}/no-terminal`;
   const executor = await startExecutor({ socketPath, interpreter: "bash", log: silentLogger, loadLibc: noLibc });
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   const id = { runUid: "u", attempt: 1, operation: "shell" };
   const terminal = { columns: 80, rows: 24 };
   await client.execute({ ...id, bootId: executor.bootId, workingDir: directory, args: ["sh"], env: {}, terminal });
@@ -164,7 +161,7 @@ test("without the C library a terminal is rejected, because its descriptor would
 
 test("the socket is for user and group only", async () => {
   const executor = await inProcess(`${directory}/mode`);
-  for (const name of ["mode", "mode.d"]) expect((await stat(`${directory}/${name}`)).mode & 0o777).toBe(0o660);
+  expect((await stat(`${directory}/mode`)).mode & 0o777).toBe(0o660);
   await executor.stop(0);
 });
 
@@ -175,25 +172,9 @@ test("rejects a path that is too long or already in use, with advice", async () 
   expect((await readdir(directory)).filter((name) => /^(taken|x+)\.pipes$/.test(name))).toEqual([]);
 });
 
-test("the contract's optional services respond as unimplemented", async () => {
-  const executor = await inProcess(`${directory}/optional`);
-  const client = new Client(`unix:${directory}/optional`, credentials.createInsecure());
-  const { serialize, deserialize, path } = {
-    serialize: definitionOf(services.FunctionRuntime.FunctionStatus).requestSerialize,
-    deserialize: definitionOf(services.FunctionRuntime.FunctionStatus).responseDeserialize,
-    path: services.FunctionRuntime.FunctionStatus.path,
-  };
-  const code = await new Promise((resolve) => {
-    client.makeUnaryRequest(path, serialize, deserialize, { function: undefined }, (error) => resolve(error?.code));
-  });
-  expect(code).toBe(status.UNIMPLEMENTED);
-  client.close();
-  await executor.stop(0);
-});
-
 test("an aborted call does not wait, and a client reconnects to a new executor", async () => {
   const socketPath = `${directory}/back`;
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   await expect(client.health()).rejects.toThrow(ExecutorUnavailableError);
   await expect(client.health(AbortSignal.abort())).rejects.toThrow(ExecutorUnavailableError);
   const executor = await inProcess(socketPath);
@@ -224,7 +205,7 @@ test("a program's exit is pushed, so it is known without time passing", async ()
   const clock = new VirtualClock();
   const options = { socketPath, interpreter: "bash", log: silentLogger, clock } as const;
   const executor = await whileAdvancing(clock, startExecutor(options));
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   const id = { runUid: "pushed", attempt: 1 };
   // From here on the clock is stopped, so polling detects nothing.
   await client.execute({ ...id, bootId: executor.bootId, workingDir: directory, args: ["true"], env: {} });
@@ -237,7 +218,7 @@ test("an executor exits with its processes when its directory is removed", async
   await mkdir(`${directory}/removed`);
   const socketPath = `${directory}/removed/socket`;
   const executor = await startTestExecutor(socketPath);
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   const request = await shellSubject(client, `${directory}/programs`).request(forever);
   await client.execute(request);
   await untilFirstOutput(client, request);

@@ -27,7 +27,7 @@ import { systemDiskReader } from "#runtime/executor/usage/disk-reader.ts";
 import { ProcessSampler } from "#runtime/executor/usage/sampler.ts";
 import { defaultWatchdogMs, startWatchdog } from "#runtime/executor/watchdog.ts";
 import type { ExecutorHealth, HealthOptions } from "#runtime/executor-client.ts";
-import { retainedBytes } from "#runtime/proto/limits.ts";
+import { retainedBytes } from "#runtime/link/limits.ts";
 import { systemClock } from "#system/clock.ts";
 import type { Clock, Logger } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";

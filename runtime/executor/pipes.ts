@@ -6,7 +6,7 @@
 import { spawn } from "node:child_process";
 import { closeSync, constants, mkdirSync, openSync, readSync, rmSync, unlinkSync, writeSync } from "node:fs";
 import type { Readable } from "node:stream";
-import { outputChunkBytes } from "#runtime/proto/limits.ts";
+import { outputChunkBytes } from "#runtime/link/limits.ts";
 import { tryOrUndefined, unlessErrno } from "#util/fallback.ts";
 
 /** Both ends of one pipe, open. */

@@ -6,12 +6,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningExecutor, startExecutor } from "#runtime/executor/main.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import type { ExecuteRequest, ExecutionId } from "#runtime/executor-client.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
+import type { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { eventsOf, exitOf, outputOf, until } from "#runtime/testing/conformance-tools.ts";
 
 let directory = "";
 let executor: RunningExecutor;
-let client: GrpcExecutorClient;
+let client: RemoteExecutor;
 let bootId = "";
 let nextId = 0;
 
@@ -20,7 +21,7 @@ beforeAll(async () => {
   const env = { PATH: process.env.PATH, FROM_CONTAINER: "container", BOTH: "container", ALL: "container" };
   // Run in this process, so that the mutations of `npm run test:mutation` apply.
   executor = await startExecutor({ socketPath: `${directory}/s`, interpreter: "bash", containerEnv: env });
-  client = new GrpcExecutorClient(`${directory}/s`);
+  client = connectExecutor(`${directory}/s`);
   bootId = (await client.health()).bootId;
 });
 

@@ -1,7 +1,7 @@
-/** Exposes an executor's executions as the contract's `Runtime` service, independent of the transport. */
+/** Maps the agent's calls to an executor's executions. */
 
 import type { Executions } from "#runtime/executor/executions.ts";
-import { deliver, type Reader } from "#runtime/executor/watch.ts";
+import { deliver } from "#runtime/executor/watch.ts";
 import {
   AttemptEndedError,
   BootIdChangedError,
@@ -13,10 +13,7 @@ import {
   SignalUnsupportedError,
   StillRunningError,
 } from "#runtime/executor-client.ts";
-import type { Failure, Service } from "#runtime/link/channel.ts";
-import { status } from "#runtime/link/status.ts";
-import { eventToWire, idFromWire, killCauseFromWire, requestFromWire, summaryToWire } from "#runtime/proto/convert.ts";
-import { toMicros } from "#runtime/proto/time.ts";
+import type { Service } from "#runtime/link/server.ts";
 import type { Clock, Logger } from "#system/ports.ts";
 
 export interface ServiceOptions {
@@ -30,76 +27,50 @@ class OvertakenError extends Error {
   override readonly name = "OvertakenError";
 }
 
+/** The errors that the contract defines. Any other error is a bug. */
+const expectedErrors = [
+  AttemptEndedError,
+  BootIdChangedError,
+  ExecutionNotFoundError,
+  ExecutorUnavailableError,
+  InvalidExecuteRequestError,
+  OvertakenError,
+  SignalUnsupportedError,
+  StillRunningError,
+];
+
 export function runtimeService({ executions, health, log, clock }: ServiceOptions): Service {
   return {
     calls: {
-      Execute: (request) => executions.execute(requestFromWire(request)),
-      Acknowledge(request) {
-        executions.acknowledge(idFromWire(request), request.seq);
-        return {};
+      health,
+      execute: (request) => executions.execute(request),
+      acknowledge({ id, seq }) {
+        executions.acknowledge(id, seq);
+        return null;
       },
-      List: () => ({ executions: executions.list().map(summaryToWire) }),
-      async Cancel(request) {
-        await executions.cancel(idFromWire(request), request.graceMilliseconds, killCauseFromWire(request.cause));
-        return {};
-      },
-      Forget(request) {
-        executions.forget(idFromWire(request));
-        return {};
-      },
-      async Input({ offset, data, end, terminal, ...id }) {
-        const request = { ...id, offset, data, end, ...(terminal !== undefined && { terminal }) };
-        return { offset: await executions.input(request) };
-      },
-      async Signal(request) {
-        await executions.signal(request);
-        return {};
-      },
-      Account: async (request) => ({
-        usage: executions.account(request),
-        diskSpace: await executions.diskSpace(request, request.measureDisk),
-      }),
-      Health(request) {
-        const { bootTime, ...rest } = health(request);
-        const absent = {
-          operations: false,
-          oomGroup: false,
-          largestBefore: "",
-          backgroundOwners: [],
-          openAttempts: [],
-          breaches: [],
-          diskPressure: "",
-          storages: [],
-        };
-        return { ...absent, ...rest, bootTimeMicros: toMicros(bootTime) };
+      account: (request) => executions.account(request) ?? null,
+      diskSpace: async ({ id, measure }) => (await executions.diskSpace(id, measure)) ?? null,
+      list: () => executions.list(),
+      cancel: ({ id, graceMs, cause }) => executions.cancel(id, graceMs, cause).then(() => null),
+      input: (request, data) => executions.input({ ...request, data }),
+      signal: (request) => executions.signal(request).then(() => null),
+      forget(id) {
+        executions.forget(id);
+        return null;
       },
     },
-    async watch(request, watcher) {
-      const id = idFromWire(request);
-      const reader: Reader = { ...watcher, write: (events) => watcher.write({ events: events.map(eventToWire) }) };
-      const outcome = await deliver(executions.log(id), request.fromSeq, reader, () => executions.knows(id), clock);
+    async watch({ id, fromSeq }, watcher) {
+      const outcome = await deliver(executions.log(id), fromSeq, watcher, () => executions.knows(id), clock);
       if (outcome === "overtaken")
         throw new OvertakenError(
           "the requested events were discarded, because another watch has already acknowledged them",
         );
       if (outcome === "gone" && !watcher.cancelled.aborted) throw new ExecutionNotFoundError(id);
     },
-    failureOf(error): Failure {
+    failureOf(error) {
       const failure = error instanceof Error ? error : new Error(String(error));
-      const code = codeOf(failure);
-      if (code === status.INTERNAL) log.error("a call failed", { error: failure });
-      return { code, details: failure.message };
+      if (!expectedErrors.some((type) => failure instanceof type)) log.error("a call failed", { error: failure });
+      return { name: failure.name, message: failure.message };
     },
   };
-}
-
-function codeOf(error: Error): Failure["code"] {
-  if (error instanceof BootIdChangedError || error instanceof StillRunningError) return status.FAILED_PRECONDITION;
-  if (error instanceof AttemptEndedError) return status.ALREADY_EXISTS;
-  if (error instanceof InvalidExecuteRequestError) return status.INVALID_ARGUMENT;
-  if (error instanceof ExecutionNotFoundError) return status.NOT_FOUND;
-  if (error instanceof ExecutorUnavailableError) return status.UNAVAILABLE;
-  if (error instanceof SignalUnsupportedError) return status.UNIMPLEMENTED;
-  if (error instanceof OvertakenError) return status.ABORTED;
-  return status.INTERNAL;
 }

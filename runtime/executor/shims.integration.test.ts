@@ -1,4 +1,5 @@
 /** Compares the executor with the real pyenv, which gets a temporary root with virtual environments as its versions. */
+
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,14 +7,11 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { landlockAbis } from "#api/runtimes/confinement.ts";
 import { findProgram } from "#runtime/executor/interpreter.ts";
 import { type RunningExecutor, startExecutor } from "#runtime/executor/main.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
-import { directChannel } from "#runtime/link/direct-channel.ts";
-import { grpcChannel } from "#runtime/link/grpc-channel.ts";
-import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
+import type { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { landlockAbi } from "#runtime/testing/landlock.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
-import { systemClock } from "#system/clock.ts";
 
 const pyenv = findProgram("pyenv", process.env.PATH) ?? "";
 
@@ -22,7 +20,7 @@ describe.skipIf(pyenv === "")("with pyenv's shim as python3", () => {
   let root = "";
   let path = "";
   let executor: RunningExecutor;
-  let client: GrpcExecutorClient;
+  let client: RemoteExecutor;
   let nextId = 0;
 
   const createEnvironment = (at: string) => execFileSync("python3", ["-m", "venv", "--without-pip", at]);
@@ -46,7 +44,7 @@ describe.skipIf(pyenv === "")("with pyenv's shim as python3", () => {
 
     const socketPath = `${directory}/s`;
     executor = await startExecutor({ socketPath, interpreter: "python", containerEnv: { PATH: path } });
-    client = new GrpcExecutorClient(socketPath);
+    client = connectExecutor(socketPath);
   });
 
   afterAll(async () => {
@@ -86,7 +84,7 @@ describe.skipIf(pyenv === "")("with pyenv's shim as python3", () => {
     const socket = `${pod}/socket/s`;
     const confined = await startTestExecutor(socket, { command: ["python3"], confinement }, { PATH: path, ...env });
     onTestFinished(async () => void (await confined.end("SIGTERM")));
-    const remote = new RemoteExecutor(directChannel(socket, grpcChannel(socket), systemClock));
+    const remote = connectExecutor(socket);
     onTestFinished(() => remote.close());
     const { bootId } = await remote.health();
 

@@ -3,18 +3,19 @@ import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningExecutor, startExecutor } from "#runtime/executor/main.ts";
 import { ExecutionNotFoundError, SignalUnsupportedError } from "#runtime/executor-client.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
+import type { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { eventsOf, exitOf, outputOf, untilFirstOutput } from "#runtime/testing/conformance-tools.ts";
 
 let directory = "";
 let executor: RunningExecutor;
-let client: GrpcExecutorClient;
+let client: RemoteExecutor;
 
 beforeAll(async () => {
   directory = await mkdtemp(`${tmpdir()}/signals-`);
   const containerEnv = { PATH: process.env.PATH };
   executor = await startExecutor({ socketPath: `${directory}/s`, interpreter: "bash", containerEnv });
-  client = new GrpcExecutorClient(`${directory}/s`);
+  client = connectExecutor(`${directory}/s`);
 });
 
 afterAll(async () => {

@@ -3,13 +3,14 @@ import { mkdtemp, readdir, readlink, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ExecuteRequest, ExecutionId } from "#runtime/executor-client.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
+import type { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { startTestExecutor, type TestExecutor } from "#runtime/testing/test-executor.ts";
 
 let directory = "";
 let executor: TestExecutor;
-let client: GrpcExecutorClient;
+let client: RemoteExecutor;
 let bootId = "";
 let sessions = 0;
 
@@ -17,7 +18,7 @@ beforeAll(async () => {
   directory = await mkdtemp(`${tmpdir()}/terminal-`);
   // In a separate process, so that a blocking write fails the test instead of freezing it.
   executor = await startTestExecutor(`${directory}/s`);
-  client = new GrpcExecutorClient(executor.socketPath);
+  client = connectExecutor(executor.socketPath);
   ({ bootId } = await client.health());
 });
 

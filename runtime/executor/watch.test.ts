@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { EventLog } from "#runtime/executor/event-log.ts";
-import { deliver, type Reader } from "#runtime/executor/watch.ts";
-import { outputChunkBytes } from "#runtime/proto/limits.ts";
+import { deliver } from "#runtime/executor/watch.ts";
+import type { Watcher } from "#runtime/link/server.ts";
+import { outputChunkBytes } from "#runtime/link/limits.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const clock = new VirtualClock();
@@ -13,7 +14,7 @@ function reader(stop = new AbortController()) {
   const messages: number[] = [];
   let gate = Promise.withResolvers<void>();
   let open = true;
-  const port: Reader = {
+  const port: Watcher = {
     write(events) {
       messages.push(events.length);
       received.push(...events.map((event) => event.seq));

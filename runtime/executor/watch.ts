@@ -1,17 +1,9 @@
 /** Delivers an event log to one reader at the reader's pace. */
 
 import type { EventLog } from "#runtime/executor/event-log.ts";
-import type { ExecutionEvent } from "#runtime/executor-client.ts";
-import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
+import { outputChunkBytes, retainedBytes } from "#runtime/link/limits.ts";
+import type { Watcher } from "#runtime/link/server.ts";
 import type { Clock } from "#system/ports.ts";
-
-export interface Reader {
-  /** Returns false under backpressure. `drained` signals when more can be written. */
-  write(events: readonly ExecutionEvent[]): boolean;
-  drained(): Promise<void>;
-  /** Aborted when the reader disconnects. */
-  readonly cancelled: AbortSignal;
-}
 
 /**
  * - `complete`: the reader received the `exited` event.
@@ -38,7 +30,7 @@ const responseMessages = 6;
 export async function deliver(
   log: EventLog,
   fromSeq: number,
-  reader: Reader,
+  reader: Watcher,
   known: () => boolean,
   clock: Clock,
 ): Promise<WatchEnd> {
@@ -83,7 +75,7 @@ export async function deliver(
   }
 }
 
-async function gather(log: EventLog, before: number, ms: number, reader: Reader, clock: Clock): Promise<void> {
+async function gather(log: EventLog, before: number, ms: number, reader: Watcher, clock: Clock): Promise<void> {
   let open = ms > 0;
   if (!open) return;
 

@@ -1,21 +1,18 @@
-/** Removing an executor's socket files gives the agent the view that it has under gVisor. */
+/** Removing an executor's socket file gives the agent the view that it has under gVisor. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, renameSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { createConnection, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { buffer } from "node:stream/consumers";
-import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { startExecutor } from "#runtime/executor/main.ts";
-import { services } from "#runtime/proto/gen/schema.gen.ts";
+import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { systemClock } from "#system/clock.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { connectWithKey, keyedSocket, keyPath } from "./abstract-socket.ts";
-import { directPath } from "./channel.ts";
-import { directChannel } from "./direct-channel.ts";
-import { grpcChannel } from "./grpc-channel.ts";
+import { connectExecutor } from "./connect.ts";
 
 let directory = "";
 let socketPath = "";
@@ -28,14 +25,14 @@ afterEach(() => rmSync(directory, { recursive: true }));
 async function executor(options: { readonly abstractSocket?: true } = { abstractSocket: true }) {
   const running = await startExecutor({ socketPath, interpreter: "bash", log: silentLogger, ...options });
   onTestFinished(() => running.stop(0));
-  for (const path of [socketPath, directPath(socketPath)]) rmSync(path);
+  rmSync(socketPath);
   return running;
 }
 
 function health() {
-  const channel = directChannel(socketPath, grpcChannel(socketPath), systemClock);
-  onTestFinished(() => channel.close());
-  return () => channel.call(services.Runtime.Health, { liveOwnersOnly: false, freeingSpace: false }, 60_000);
+  const client = connectExecutor(socketPath);
+  onTestFinished(() => client.close());
+  return () => client.health();
 }
 
 async function listen(address: string, accept: Parameters<typeof createServer>[1]) {
@@ -45,9 +42,9 @@ async function listen(address: string, accept: Parameters<typeof createServer>[1
   return server;
 }
 
-test("the agent reaches an executor whose socket files it cannot see, and then the next executor", async () => {
+test("the agent reaches an executor whose socket file it cannot see, and then the next executor", async () => {
   const checkHealth = health();
-  await expect(checkHealth()).rejects.toMatchObject({ code: status.UNAVAILABLE });
+  await expect(checkHealth()).rejects.toThrow(ExecutorUnavailableError);
   const first = await executor();
   expect(await checkHealth()).toMatchObject({ bootId: first.bootId });
   expect(statSync(keyPath(socketPath)).mode & 0o777).toBe(0o640);

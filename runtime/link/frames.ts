@@ -4,7 +4,7 @@ import { isObject, jsonProblem, parseJson } from "#util/json.ts";
  * lengths, a JSON head, and the raw body.
  */
 
-/** Largest head in bytes. */
+/** The largest head in bytes, unless a reader sets another limit. */
 export const maxHeadBytes = 64 * 1024;
 const lengthBytes = 8;
 
@@ -41,11 +41,13 @@ export interface Frame {
 /** Splits a byte stream into messages. Its buffer is bounded, because the peer is untrusted. */
 export class FrameReader {
   readonly #maxBodyBytes: number;
+  readonly #maxHeadBytes: number;
   #chunks: Buffer[] = [];
   #size = 0;
   #needed = lengthBytes;
 
-  constructor(maxBodyBytes: number) {
+  constructor(maxBodyBytes: number, headBytes = maxHeadBytes) {
+    this.#maxHeadBytes = headBytes;
     this.#maxBodyBytes = maxBodyBytes;
   }
 
@@ -82,8 +84,8 @@ export class FrameReader {
 
     const head = bytes.readUInt32BE(at);
     const body = bytes.readUInt32BE(at + 4);
-    if (head > maxHeadBytes)
-      throw new MalformedFrameError(`the frame header has ${head} bytes; the limit is ${maxHeadBytes}`);
+    if (head > this.#maxHeadBytes)
+      throw new MalformedFrameError(`the frame header has ${head} bytes; the limit is ${this.#maxHeadBytes}`);
     if (body > this.#maxBodyBytes) {
       throw new MalformedFrameError(`the frame body has ${body} bytes; the limit is ${this.#maxBodyBytes}`);
     }

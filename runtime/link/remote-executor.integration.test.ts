@@ -4,11 +4,10 @@ import { expect, test } from "vitest";
 import { recordBytes } from "#api/logs/record.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
+import { outputChunkBytes, retainedBytes } from "#runtime/link/limits.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { OutputTracker } from "#runtime/logs/output-tracker.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
-import { eventToWire } from "#runtime/proto/convert.ts";
-import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import type { Channel } from "./channel.ts";
@@ -24,7 +23,7 @@ async function expectAllPrinted(writes: readonly Write[], messageBytes: number):
   const left = writes.toReversed();
   const channel = {
     call: async (_: unknown, { seq }: { seq: number }) => events.acknowledge(seq),
-    async *stream() {
+    async *watch() {
       for (let seq = 1; !events.ended || seq <= events.lastSeq; ) {
         while (!events.full && !events.ended) {
           const write = left.pop();
@@ -36,7 +35,7 @@ async function expectAllPrinted(writes: readonly Write[], messageBytes: number):
         if (next.length === 0) throw new Error("the program is paused for good");
 
         seq += next.length;
-        yield { events: next.map(eventToWire) };
+        yield next;
       }
     },
   } as unknown as Channel;

@@ -1,4 +1,4 @@
-/** The executor client that uses a channel to its server. */
+/** The executor client that uses a channel. */
 
 import type { RunUsage } from "#api/kinds/limits.ts";
 import {
@@ -22,28 +22,14 @@ import {
   SignalUnsupportedError,
   StillRunningError,
 } from "#runtime/executor-client.ts";
-import type { CallError, Channel } from "#runtime/link/channel.ts";
-import { status } from "#runtime/link/status.ts";
-import {
-  breachFromWire,
-  eventFromWire,
-  idToWire,
-  killCauseToWire,
-  limitsToWire,
-  requestToWire,
-  summaryFromWire,
-} from "#runtime/proto/convert.ts";
-import { services } from "#runtime/proto/gen/schema.gen.ts";
-import { KeptEvents } from "#runtime/proto/kept-events.ts";
-import { acknowledgeEveryBytes } from "#runtime/proto/limits.ts";
-import { fromMicros } from "#runtime/proto/time.ts";
 import { errorMessage } from "#util/error-message.ts";
-
-const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Signal, Health, Account } = services.Runtime;
+import { type Channel, RejectedError } from "./channel.ts";
+import { KeptEvents } from "./kept-events.ts";
+import { acknowledgeEveryBytes } from "./limits.ts";
 
 /** A local call takes about a millisecond. These deadlines are for an executor that hangs. */
-const healthDeadlineMs = 2_000;
-const callDeadlineMs = 10_000;
+const brief = { deadlineMs: 2_000 };
+const ordinary = { deadlineMs: 10_000 };
 /** A program may leave its input unread indefinitely. A call that times out is retried. */
 const inputDeadlineMs = 30_000;
 /** Added to the grace period, because the kernel may take a long time to tear down a large process. */
@@ -62,39 +48,26 @@ export class RemoteExecutor implements ExecutorClient {
     this.#channel.close();
   }
 
-  async health(signal?: AbortSignal, options?: HealthOptions): Promise<ExecutorHealth> {
-    const { bootTimeMicros, ...rest } = await this.#channel
-      .call(Health, { liveOwnersOnly: false, freeingSpace: false, ...options }, healthDeadlineMs, signal)
-      .catch(unavailable);
-    const breaches = rest.breaches.flatMap(({ breach, ...id }) =>
-      breach ? [{ ...id, breach: breachFromWire(breach) }] : [],
-    );
-    return { ...rest, breaches, bootTime: fromMicros(bootTimeMicros) };
+  health(signal?: AbortSignal, options: HealthOptions = {}): Promise<ExecutorHealth> {
+    return this.#channel.call("health", options, { ...brief, signal }).catch(unavailable);
   }
 
   async account({ runUid, attempt, limits }: AccountRequest): Promise<RunUsage | undefined> {
-    const request = { runUid, attempt, limits: limitsToWire(limits), measureDisk: false };
-    return (await this.#channel.call(Account, request, healthDeadlineMs).catch(unavailable)).usage;
+    return (await this.#channel.call("account", { runUid, attempt, limits }, brief).catch(unavailable)) ?? undefined;
   }
 
-  async diskSpace({ runUid, attempt }: ExecutionId, measureDisk: boolean): Promise<DiskSpace | undefined> {
-    const request = { runUid, attempt, measureDisk };
-    return (await this.#channel.call(Account, request, callDeadlineMs).catch(unavailable)).diskSpace;
+  async diskSpace({ runUid, attempt }: ExecutionId, measure: boolean): Promise<DiskSpace | undefined> {
+    const request = { id: { runUid, attempt }, measure };
+    return (await this.#channel.call("diskSpace", request, ordinary).catch(unavailable)) ?? undefined;
   }
 
-  async execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }> {
-    return await this.#channel.call(Execute, requestToWire(request), callDeadlineMs).catch((error: CallError) => {
-      switch (error.code) {
-        case status.FAILED_PRECONDITION:
-          throw new BootIdChangedError(request.bootId, { cause: error });
-        case status.ALREADY_EXISTS:
-          throw new AttemptEndedError(request, { cause: error });
-        case status.INVALID_ARGUMENT:
-        case status.RESOURCE_EXHAUSTED: // the message is larger than either side takes
-          throw new InvalidExecuteRequestError(error.details, { cause: error });
-        default:
-          return unavailable(error);
-      }
+  execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }> {
+    return this.#channel.call("execute", request, ordinary).catch((cause: unknown) => {
+      if (isRejected(cause, "BootIdChangedError")) throw new BootIdChangedError(request.bootId, { cause });
+      if (isRejected(cause, "AttemptEndedError")) throw new AttemptEndedError(request, { cause });
+      if (isRejected(cause, "InvalidExecuteRequestError"))
+        throw new InvalidExecuteRequestError(cause.message, { cause });
+      return unavailable(cause);
     });
   }
 
@@ -112,13 +85,12 @@ export class RemoteExecutor implements ExecutorClient {
     let failed: { readonly error: unknown } | undefined;
     try {
       // Reading the stream only between events is what carries back-pressure to the program.
-      for await (const message of this.#channel.stream(Watch, { ...idToWire(id), fromSeq }, signal)) {
-        for (const [index, wire] of message.events.entries()) {
+      for await (const events of this.#channel.watch({ id: idOf(id), fromSeq }, signal)) {
+        for (const [index, event] of events.entries()) {
           if (signal?.aborted) return;
 
-          const event = eventFromWire(wire);
           try {
-            await onEvent(event, index + 1 < message.events.length);
+            await onEvent(event, index + 1 < events.length);
           } catch (error) {
             failed = { error };
             throw error;
@@ -138,55 +110,68 @@ export class RemoteExecutor implements ExecutorClient {
     } catch (error) {
       if (failed !== undefined) throw failed.error;
       if (complete || signal?.aborted) return;
-      if ((error as CallError).code === status.NOT_FOUND) throw new ExecutionNotFoundError(id, { cause: error });
+      if (isRejected(error, "ExecutionNotFoundError")) throw new ExecutionNotFoundError(id, { cause: error });
 
       unavailable(error);
     }
   }
 
   async acknowledge(id: ExecutionId, seq: number): Promise<void> {
-    await this.#channel.call(Acknowledge, { ...idToWire(id), seq }, callDeadlineMs).catch(unavailable);
+    await this.#channel.call("acknowledge", { id: idOf(id), seq }, ordinary).catch(unavailable);
   }
 
-  async list(): Promise<readonly ExecutionSummary[]> {
-    const { executions } = await this.#channel.call(List, {}, callDeadlineMs).catch(unavailable);
-    return executions.map(summaryFromWire);
+  list(): Promise<readonly ExecutionSummary[]> {
+    return this.#channel.call("list", null, ordinary).catch(unavailable);
   }
 
   async cancel(id: ExecutionId, graceMs: number, cause: KillCause = "cancelled"): Promise<void> {
-    const request = { ...idToWire(id), graceMilliseconds: Math.ceil(graceMs), cause: killCauseToWire(cause) };
-    await this.#channel.call(Cancel, request, graceMs + killDeadlineMs).catch(unavailable);
+    const deadlineMs = graceMs + killDeadlineMs;
+    await this.#channel.call("cancel", { id: idOf(id), graceMs, cause }, { deadlineMs }).catch(unavailable);
   }
 
-  async input({ offset, data, end = false, terminal, ...id }: InputRequest): Promise<number> {
-    const request = { ...idToWire(id), offset, data, end, terminal };
-    const response = await this.#channel.call(Input, request, inputDeadlineMs).catch((error: CallError) => {
-      if (error.code === status.NOT_FOUND) throw new ExecutionNotFoundError(id, { cause: error });
-      return unavailable(error);
+  input({ data, ...request }: InputRequest): Promise<number> {
+    return this.#channel.call("input", request, { deadlineMs: inputDeadlineMs, body: data }).catch((cause: unknown) => {
+      if (isRejected(cause, "ExecutionNotFoundError")) throw new ExecutionNotFoundError(request, { cause });
+      return unavailable(cause);
     });
-    return response.offset;
   }
 
   async signal(request: SignalRequest): Promise<void> {
-    await this.#channel.call(Signal, request, callDeadlineMs).catch((error: CallError) => {
-      if (error.code === status.NOT_FOUND) throw new ExecutionNotFoundError(request, { cause: error });
-      if (error.code === status.UNIMPLEMENTED) throw new SignalUnsupportedError(request.signal, { cause: error });
-      return unavailable(error);
+    await this.#channel.call("signal", request, ordinary).catch((cause: unknown) => {
+      if (isRejected(cause, "ExecutionNotFoundError")) throw new ExecutionNotFoundError(request, { cause });
+      if (isRejected(cause, "SignalUnsupportedError")) throw new SignalUnsupportedError(request.signal, { cause });
+      return unavailable(cause);
     });
   }
 
   async forget(id: ExecutionId): Promise<void> {
-    await this.#channel.call(Forget, idToWire(id), callDeadlineMs).catch((error: CallError) => {
-      if (error.code === status.FAILED_PRECONDITION) throw new StillRunningError(id, { cause: error });
-      return unavailable(error);
+    await this.#channel.call("forget", idOf(id), ordinary).catch((cause: unknown) => {
+      if (isRejected(cause, "StillRunningError")) throw new StillRunningError(id, { cause });
+      return unavailable(cause);
     });
   }
 }
+
+/** Callers often pass a whole request as its ID. */
+const idOf = ({ runUid, attempt, operation }: ExecutionId): ExecutionId =>
+  operation === undefined ? { runUid, attempt } : { runUid, attempt, operation };
+
+/** A build can rename a class, but not the name that its errors carry. */
+type Reason = (
+  | AttemptEndedError
+  | BootIdChangedError
+  | ExecutionNotFoundError
+  | InvalidExecuteRequestError
+  | SignalUnsupportedError
+  | StillRunningError
+)["name"];
+
+const isRejected = (error: unknown, reason: Reason): error is RejectedError =>
+  error instanceof RejectedError && error.reason === reason;
 
 /** Handles every error that the contract does not define. */
 function unavailable(error: unknown): never {
   if (error instanceof ExecutorUnavailableError) throw error;
 
-  const details = (error as CallError).details ?? errorMessage(error);
-  throw new ExecutorUnavailableError(`the executor did not respond: ${details}`, { cause: error });
+  throw new ExecutorUnavailableError(`the executor did not respond: ${errorMessage(error)}`, { cause: error });
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
+import { outputChunkBytes, retainedBytes } from "#runtime/link/limits.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { defaultLogLimits } from "./limits.ts";

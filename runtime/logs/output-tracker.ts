@@ -1,7 +1,7 @@
 import type { ExecutionEvent, OutputStream } from "#runtime/executor-client.ts";
+import { KeptEvents } from "#runtime/link/kept-events.ts";
+import { outputChunkBytes, retainedBytes, sharedTimestampMs } from "#runtime/link/limits.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
-import { KeptEvents } from "#runtime/proto/kept-events.ts";
-import { outputChunkBytes, retainedBytes, sharedTimestampMs } from "#runtime/proto/limits.ts";
 
 /** Less than an executor retains, and more than the two events that a line may span. */
 const maxWaitingBytes = retainedBytes - outputChunkBytes;
@@ -41,7 +41,7 @@ export class OutputTracker {
    * Accepts an event, and skips duplicates.
    *
    * @param hasNext whether another event follows immediately
-   * @throws Error if output is missing, which means that the server violates the contract
+   * @throws Error if output is missing, which means that the executor violates the contract
    */
   async take(event: ExecutionEvent, hasNext = false): Promise<void> {
     if (event.seq > (this.#batch.at(-1)?.seq ?? this.#lastSeq)) {
@@ -64,7 +64,7 @@ export class OutputTracker {
     const expected = this.#ends.get(stream) ?? offset;
     if (offset !== expected) {
       throw new Error(
-        `the runtime server reported that output event ${seq} begins at byte ${offset}, but byte ${expected} was expected`,
+        `the executor reported that output event ${seq} begins at byte ${offset}, but byte ${expected} was expected`,
       );
     }
 

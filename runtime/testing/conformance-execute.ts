@@ -116,9 +116,9 @@ export const executeChecks: readonly Check[] = [
       const good = await request({ durationMs: 0 });
       const { script, ...withoutScript } = good;
       const bad = {
-        run_uid: { ...good, runUid: "" },
+        runUid: { ...good, runUid: "" },
         attempt: { ...good, attempt: 0 },
-        working_dir: { ...good, workingDir: "relative" },
+        workingDir: { ...good, workingDir: "relative" },
         script: { ...good, script: "relative.sh" },
         "args[0]": { ...good, args: ["zero\0byte"] },
         args: { ...withoutScript, args: [] },

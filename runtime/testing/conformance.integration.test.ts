@@ -1,10 +1,10 @@
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { expect, test } from "vitest";
 import { startExecutor } from "#runtime/executor/main.ts";
-import { services } from "#runtime/proto/gen/schema.gen.ts";
-import { definitionOf } from "#runtime/proto/grpc.ts";
+import { carryFrames } from "#runtime/link/frame-socket.ts";
 import { checks, runConformance } from "#runtime/testing/conformance.ts";
 import { executeChecks } from "#runtime/testing/conformance-execute.ts";
 import { silentLogger } from "#system/silent-logger.ts";
@@ -27,19 +27,15 @@ test("each check is named with a distinct sentence", () => {
 
 test("reports each failed check of a server that only pretends to conform", async () => {
   const directory = await mkdtemp(`${tmpdir()}/conformance-`);
-  const server = new Server();
-  const { Health, Execute, List } = services.Runtime;
-  server.addService(
-    { Health: definitionOf(Health), Execute: definitionOf(Execute), List: definitionOf(List) },
-    {
-      Health: (_: unknown, callback: (error: null, value: unknown) => void) =>
-        callback(null, { healthy: true, message: "", bootId: "fixed", bootTimeMicros: 1 }),
-      Execute: (_: unknown, callback: (error: null, value: unknown) => void) =>
-        callback(null, { alreadyRunning: false }),
-      List: (_: unknown, callback: (error: null, value: unknown) => void) => callback(null, { executions: [] }),
-    },
-  );
-  await new Promise((done) => server.bindAsync(`unix:${directory}/s`, ServerCredentials.createInsecure(), done));
+  const replies: Record<string, unknown> = {
+    health: { healthy: true, message: "", bootId: "fixed", bootTime: 1 },
+    execute: { alreadyRunning: false },
+    list: [],
+  };
+  const server = createServer((socket) => {
+    const send = carryFrames(socket, ({ head }) => send({ call: head.call, result: replies[String(head.method)] }));
+  });
+  await once(server.listen(`${directory}/s`), "listening");
   const selectedChecks = [
     "Health reports healthy, with a stable boot ID and boot time",
     "Execute with another boot ID is rejected and starts nothing",
@@ -48,7 +44,7 @@ test("reports each failed check of a server that only pretends to conform", asyn
   const results = await runConformance(`${directory}/s`, `${directory}/programs`, (check) =>
     selectedChecks.includes(check.name),
   );
-  server.forceShutdown();
+  server.close();
   await rm(directory, { recursive: true });
   expect(results.map((result) => [result.name, result.error?.name])).toEqual([
     [selectedChecks[0], undefined],

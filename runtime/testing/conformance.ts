@@ -1,11 +1,11 @@
 /**
- * The requirements for a Runtime Server, as checks that run against its socket. Test a custom server with {@link
- * runConformance}. The built-in and simulated executors pass the same checks in their tests.
+ * The requirements for an executor, as checks. {@link runConformance} runs them against a socket, such as the socket of
+ * an executor in another image. The real and simulated executors pass the same checks in their tests.
  */
 
 import { mkdirSync } from "node:fs";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { cancelChecks } from "#runtime/testing/conformance-cancel.ts";
 import type { Check, Subject } from "#runtime/testing/conformance-check.ts";
 import { executeChecks } from "#runtime/testing/conformance-execute.ts";
@@ -37,7 +37,7 @@ export async function runConformance(
   directory: string,
   wanted: (check: Check) => boolean = () => true,
 ): Promise<readonly CheckResult[]> {
-  const client = new GrpcExecutorClient(socketPath);
+  const client = connectExecutor(socketPath);
   const subject = shellSubject(client, directory);
   const results: CheckResult[] = [];
   for (const check of checks.filter(wanted)) {

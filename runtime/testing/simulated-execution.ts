@@ -11,7 +11,7 @@ import {
   ExecutorUnavailableError,
   type KillCause,
 } from "#runtime/executor-client.ts";
-import { outputChunkBytes } from "#runtime/proto/limits.ts";
+import { outputChunkBytes } from "#runtime/link/limits.ts";
 import { type SimulatedProgram, type SimulatedStep, stepsOf } from "#runtime/testing/simulated-program.ts";
 import { type Cancel, type Clock, sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";

@@ -23,7 +23,7 @@ import {
   SignalUnsupportedError,
   StillRunningError,
 } from "#runtime/executor-client.ts";
-import { retainedBytes } from "#runtime/proto/limits.ts";
+import { retainedBytes } from "#runtime/link/limits.ts";
 import { SimulatedExecution } from "#runtime/testing/simulated-execution.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import type { Clock, Random } from "#system/ports.ts";
@@ -175,7 +175,7 @@ export class SimulatedExecutor implements ExecutorClient {
     });
   }
 
-  /** Simulated programs have no signal handlers, so this executor behaves like a Custom server without signals. */
+  /** Simulated programs have no signal handlers, so this executor supports no signal. */
   signal(request: SignalRequest): Promise<void> {
     return Promise.reject(new SignalUnsupportedError(request.signal));
   }

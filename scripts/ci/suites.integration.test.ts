@@ -32,12 +32,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   "add-ons": ["runtime/agent/sessions/pause.ts", "gateway/e2b/router.ts", "test/e2b/steady.mjs"],
   webhooks: ["gateway/webhooks/main.ts", "workflows/webhooks/decision.ts"],
   archive: ["lib/archive/postgres.ts", "docs/concepts/archive.md", "examples/revenue/workflow.yaml"],
-  upgrade: [
-    "runtime/proto/runtime.proto",
-    "lib/agent-link/agent-lease.ts",
-    "api/kinds/run.ts",
-    "test/support/releases.ts",
-  ],
+  upgrade: ["runtime/agent/agent.ts", "lib/agent-link/agent-lease.ts", "api/kinds/run.ts", "test/support/releases.ts"],
   install: ["scripts/install.sh", "Dockerfile", "docs/tasks/install.md"],
   "ci-image": [
     "images/ci.Dockerfile",

@@ -1,13 +1,14 @@
 /** Runs an executor with a modest Run and a greedy Run, and prints how they end. */
+
 import { writeFileSync } from "node:fs";
 import type { LimitAmounts } from "#api/runs/limits.ts";
 import { startExecutor } from "#runtime/executor/main.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 
 const socketPath = "/tmp/socket";
 const executor = await startExecutor({ socketPath, command: ["sh"], log: silentLogger });
-const client = new GrpcExecutorClient(socketPath);
+const client = connectExecutor(socketPath);
 const { bootId, oomGroup, largestBefore } = await client.health();
 const print = (value: object) => process.stdout.write(`${JSON.stringify(value)}\n`);
 print({ oomGroup, largestBefore });

@@ -7,15 +7,11 @@ import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { landlockAbis } from "#api/runtimes/confinement.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { incompleteMarker } from "#runtime/injector/copy.ts";
-import { directChannel } from "#runtime/link/direct-channel.ts";
-import { grpcChannel } from "#runtime/link/grpc-channel.ts";
-import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { runConformance } from "#runtime/testing/conformance.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { landlockAbi } from "#runtime/testing/landlock.ts";
-import { systemClock } from "#system/clock.ts";
 import { Roots, runInRoot, startInRoot } from "#test/cluster/roots.ts";
 
 const inject = [
@@ -146,7 +142,7 @@ describe.each(["debian", "no-libstdc++", "musl"])("in the root %s", (name) => {
       "--confinement=Required",
       "--workspace-root=/dev/shm",
     ]);
-    const client = new RemoteExecutor(directChannel(executor.socket, grpcChannel(executor.socket), systemClock));
+    const client = connectExecutor(executor.socket);
     const { bootId } = await client.health();
     const id = { runUid: "confined", attempt: 1 };
     const args = ["sh", "-c", `cat ${executor.socket}.key 2>&1`];
@@ -164,7 +160,7 @@ describe.each(["debian", "no-libstdc++", "musl"])("in the root %s", (name) => {
       "spring.profiles.active": "test",
     };
     await using executor = await startExecutor(root, variables);
-    const client = new GrpcExecutorClient(executor.socket);
+    const client = connectExecutor(executor.socket);
     const { bootId } = await client.health();
     const id = { runUid: "variables", attempt: 1 };
     const script = 'cat /proc/self/environ; test "$NODE_OPTIONS" = --no-such-option';

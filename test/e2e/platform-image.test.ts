@@ -66,7 +66,7 @@ test.each([
   ["agent", 65532],
   ["agent", 1000],
   ["executor", 1000],
-])("the %s of user %i starts from bytecode, and does not load gRPC", async (component, user) => {
+])("the %s of user %i starts from bytecode", async (component, user) => {
   const dockerfile = await readFile(new URL("../../Dockerfile", import.meta.url), "utf8");
   const entrypoint: string[] = JSON.parse(/^ENTRYPOINT (.*)$/m.exec(dockerfile)?.[1] ?? "");
   const program = `vm.Script = class extends vm.Script {
@@ -79,7 +79,7 @@ test.each([
   const command = [...entrypoint.toSpliced(-1, 0, "--eval", program), component];
   const { output } = await runInRoot(root, command, { env, user });
   expect(output).toMatch(new RegExp(`${component}/main.cjs accepted.* is required`, "s"));
-  expect(output).not.toMatch(/ compiled$|grpc-(channel|server)/m);
+  expect(output).not.toMatch(/ compiled$/m);
 });
 
 /** A repository with one commit, served as plain files. */

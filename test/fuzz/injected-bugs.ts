@@ -20,9 +20,8 @@ import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { planNode } from "#runtime/agent/dependencies/node/plan.ts";
 import { planOf } from "#runtime/agent/dependencies/python/testing/plans.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
+import { readEvents } from "#runtime/link/replies.ts";
 import { parseOutputs } from "#runtime/outputs/parse.ts";
-import { createCodec } from "#runtime/proto/codec.ts";
-import { schema } from "#runtime/proto/gen/schema.gen.ts";
 import { unpackSnapshot } from "#runtime/snapshots/unpack.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { parseDuration } from "#util/duration.ts";
@@ -63,7 +62,6 @@ import { wire } from "./targets/wire.ts";
 import { workflowCommands } from "./targets/workflow-commands.ts";
 import { workflowSpecs } from "./targets/workflows.ts";
 
-const codec = createCodec<Record<string, unknown>>(schema);
 const handler = webhook();
 const language = { compileTemplate, compileCondition, evaluateTemplate, evaluateCondition };
 const api = server();
@@ -71,15 +69,12 @@ const run = lifecycle("run");
 
 /** Keyed by a description of the bug. */
 export const injectedBugs: Readonly<Record<string, Target>> = {
-  "a message that is cut off is another error": wire({
-    ...codec,
-    decode: (name, bytes) => {
-      try {
-        return codec.decode(name, bytes);
-      } catch {
-        throw new RangeError("index out of range");
-      }
-    },
+  "output that is missing from the body is not noticed": wire((heads, body) => {
+    try {
+      return readEvents(heads, body);
+    } catch {
+      return readEvents(heads, Buffer.concat([body, Buffer.of(0)]));
+    }
   }),
   "printed text is not escaped, so it can be a workflow command": workflowCommands((text) => text),
   "a GitHub file with errors is accepted": githubFiles((text) => ({ ...importGithub(text), findings: [] })),

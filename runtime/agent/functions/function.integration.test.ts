@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
 import { openSystemFiles } from "#files/system-files.ts";
 import { startExecutor } from "#runtime/executor/main.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
@@ -18,7 +18,7 @@ async function functionOf(sources: Record<string, string>) {
   const directory = await mkdtemp(`${tmpdir()}/function-`);
   for (const [name, text] of Object.entries(sources)) await writeFile(`${directory}/${name}`, text);
   const running = await startExecutor({ socketPath: `${directory}/e`, interpreter: "bash", log: logger });
-  const executor = new GrpcExecutorClient(`${directory}/e`);
+  const executor = connectExecutor(`${directory}/e`);
   const port = listenForWorkers(`${directory}/w`, 1000, clock);
   const files = await openSystemFiles(directory);
   const sink = new MemorySink();

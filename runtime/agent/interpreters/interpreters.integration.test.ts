@@ -1,4 +1,5 @@
 /** Runs real interpreters through the SDK, a session and an executor. */
+
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -8,8 +9,8 @@ import { directDisk } from "#files/direct-disk.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 import { Session } from "#runtime/agent/sessions/session.ts";
-import { grpcChannel } from "#runtime/link/grpc-channel.ts";
-import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
+import type { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { startTestExecutor, type TestExecutor } from "#runtime/testing/test-executor.ts";
 import type { RunCodeOptions } from "#sdk/sessions/code.ts";
 import { ConnectedSession } from "#sdk/sessions/connected.ts";
@@ -33,7 +34,7 @@ beforeAll(async () => {
   root = realpathSync(mkdtempSync(join(tmpdir(), "interpreters-")));
   PATH = `${await dataPython()}:${dirname(process.execPath)}:${process.env.PATH}`;
   server = await startTestExecutor(`${root}/executor.sock`);
-  executor = new RemoteExecutor(grpcChannel(server.socketPath));
+  executor = connectExecutor(server.socketPath);
   mkdirSync(`${root}/plain`);
   writeFileSync(`${root}/plain/sitecustomize.py`, "import sys\nsys.modules['IPython'] = None\n");
   withoutIPython = { PYTHONPATH: `${root}/plain` };

@@ -13,13 +13,10 @@ import { constants } from "node:os";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type ConfinementMode, landlockAbis } from "#api/runtimes/confinement.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
-import { directChannel } from "#runtime/link/direct-channel.ts";
-import { grpcChannel } from "#runtime/link/grpc-channel.ts";
-import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
+import { connectExecutor } from "#runtime/link/connect.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { landlockAbi, withoutSystemCall } from "#runtime/testing/landlock.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
-import { systemClock } from "#system/clock.ts";
 
 async function startPod(mode: ConfinementMode, below: readonly string[] = []) {
   // As in a Pod, the volumes are not below /tmp.
@@ -31,7 +28,7 @@ async function startPod(mode: ConfinementMode, below: readonly string[] = []) {
     below,
     confinement: { mode, workspaceRoot: `${root}/workspace` },
   });
-  const client = new RemoteExecutor(directChannel(socket, grpcChannel(socket), systemClock));
+  const client = connectExecutor(socket);
   const health = await client.health();
 
   /** Without a `backgroundOwner`, the Run is a session. */

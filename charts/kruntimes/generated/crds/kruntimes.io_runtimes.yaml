@@ -145,7 +145,7 @@ spec:
                       message: interpreter and command are mutually exclusive
                   properties:
                     type:
-                      description: How Runs are executed. With `Injected`, kruntimes copies its own program launcher (the executor) into your container. With `Custom`, your image must implement the executor's gRPC API.
+                      description: How Runs are executed. With `Injected`, kruntimes copies its own program launcher (the executor) into your container. `Custom` is not supported.
                       type: string
                       enum:
                         - Injected

@@ -622,7 +622,7 @@ class ProcessInfo:
     start_time: str
     """When the command started, in RFC 3339 format."""
     pid: int | None = None
-    """The process ID, as `ps` shows it in the session. A custom server may not report it."""
+    """The process ID, as `ps` shows it in the session."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:

@@ -1,4 +1,4 @@
-/** The limits that the agent and the server must agree on. The comments in `runtime.proto` specify them. */
+/** The limits that the agent and the executor must agree on. */
 import type { ExecutionEvent } from "#runtime/executor-client.ts";
 
 /** The fixed cost of an event, which also limits a flood of tiny writes. */
@@ -9,7 +9,7 @@ export function eventCost(event: ExecutionEvent): number {
   return eventOverheadBytes + (event.kind === "output" ? event.bytes.byteLength : 0);
 }
 
-/** A server keeps at least this much unacknowledged output for each execution before it pauses the program. */
+/** The executor keeps at least this much unacknowledged output for each execution before it pauses the program. */
 export const retainedBytes = 256 * 1024;
 
 /** When this many bytes are unacknowledged, a reader acknowledges every event that it has processed. */

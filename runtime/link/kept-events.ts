@@ -1,8 +1,8 @@
 import type { ExecutionEvent } from "#runtime/executor-client.ts";
-import { eventCost } from "#runtime/proto/limits.ts";
+import { eventCost } from "#runtime/link/limits.ts";
 
 /**
- * Tracks the unacknowledged events on the reader's side. The server pauses the program when their total cost is too
+ * Tracks the unacknowledged events on the reader's side. The executor pauses the program when their total cost is too
  * high.
  */
 export class KeptEvents {
