@@ -7,7 +7,7 @@ import { follow } from "./connection.ts";
 
 export interface Log {
   readonly content: LogDocument;
-  /** Increases with every change, because `content` grows in place. */
+  /** Increases with every change, because `content` grows in place. It never grows without a new version. */
   readonly version: number;
   readonly ended: boolean;
   readonly error?: ApiStatus;
@@ -29,12 +29,17 @@ export function useLog(topic: LogTopic | undefined): Log {
     let content = new LogDocument();
     let cursor: string | undefined;
     let version = 0;
+    let unread: NonNullable<ServerMessage["log"]>[] = [];
     let last: Pick<ServerMessage, "end" | "error"> = {};
     let cancel: (() => void) | undefined;
     const publish = () => {
       cancel = undefined;
       version++;
       const { end = false, error } = last;
+      // A view can be drawn between two versions, and must not find lines that its layout does not have yet.
+      for (const record of unread.splice(0).flat()) content.read(record);
+      if (end) content.finish();
+
       setState({ key, log: { content, version, ended: end, ...(error !== undefined && { error }) } });
     };
 
@@ -42,16 +47,17 @@ export function useLog(topic: LogTopic | undefined): Log {
       request: () => ({ log: { ...requestedTopic, ...(cursor !== undefined && { cursor }) } }),
       onResubscribe() {
         // The server sends the recent records of a Function again.
-        if (requestedTopic.ofFunction) content = new LogDocument();
-        else if (last.error === undefined) return;
+        if (requestedTopic.ofFunction) {
+          content = new LogDocument();
+          unread = [];
+        } else if (last.error === undefined) return;
 
         last = {};
         publish();
       },
       onMessage(serverMessage) {
         const { log = [] } = serverMessage;
-        for (const record of log) content.read(record);
-        if (serverMessage.end) content.finish();
+        unread.push(log);
         if (!requestedTopic.ofFunction) cursor = log.at(-1)?.cursor ?? cursor;
 
         last = serverMessage;

@@ -7,6 +7,7 @@ import { outage } from "../live/connection.ts";
 import { type Log, useLog } from "../live/log.ts";
 import { plainText } from "../model/ansi.ts";
 import { lastIndexWhere, layOutLog } from "../model/log-document.ts";
+import { findMatches } from "../model/log-search.ts";
 import { ErrorMessage } from "./error-message.tsx";
 import { LogRow, timestampColumns } from "./log-row.tsx";
 import { LogToolbar } from "./log-toolbar.tsx";
@@ -44,13 +45,17 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
   const { height, columns } = useLogBox(box);
   const [scrollTop, setScrollTop] = useState(0);
   const [toggled, setToggled] = useState<ReadonlyMap<number, boolean>>(new Map());
-  /** The highlighted line. A new object makes the log scroll to the line, unless the line is already visible. */
-  const [cursor, setCursor] = useState<{ readonly number: number }>();
+  /**
+   * The highlighted line, and the selected index in `hits`. A new object makes the log scroll there, unless that
+   * position is already visible.
+   */
+  const [cursor, setCursor] = useState<{ readonly number: number; readonly hit: number }>();
   const [search, setSearch] = useState("");
-  const hits = useMemo(() => findLines(log, search), [version, search]);
+  const hits = useMemo(() => findMatches(content.lines, search), [version, search]);
   const hitSet = useMemo(() => new Set(hits), [hits]);
   const followsEnd = useRef(line === undefined);
   const wasTouched = useRef(false);
+  const seeksMatch = useRef(false);
 
   const isOpen = (group: number) => toggled.get(group) ?? content.isOpenByDefault(group);
   const setOpen = (group: number, open: boolean) => setToggled((before) => new Map(before).set(group, open));
@@ -65,14 +70,14 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
   const indexAt = (pixels: number) => lastIndexWhere(rows, (row) => row * rowHeight <= pixels);
   const topOf = (index: number) => (rows[index] ?? 0) * rowHeight;
 
-  const reveal = (number: number | undefined) => {
+  const reveal = (number: number | undefined, hit = hits.indexOf(number ?? 0)) => {
     if (number === undefined) return;
 
     const group = content.lineAt(number)?.group;
     followsEnd.current = false;
     if (group !== undefined) setOpen(group, true);
 
-    setCursor({ number });
+    setCursor({ number, hit });
   };
 
   const toggle = (group: number) => {
@@ -89,6 +94,7 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
   const scrollToCursor = () => {
     if (cursor === undefined || box.current === null) return;
 
+    seeksMatch.current = true;
     const index = indexOfLine(cursor.number);
     const { scrollTop: from, clientHeight } = box.current;
     const isVisible = topOf(index) >= from && topOf(index + 1) <= from + clientHeight;
@@ -104,6 +110,14 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
   useLayoutEffect(() => {
     if (!wasTouched.current) scrollToCursor();
   }, [height, wrapAt]);
+  // A line can be wider or taller than the log. Its match has a position only after the log has scrolled to the line.
+  useLayoutEffect(() => {
+    const row = seeksMatch.current && box.current?.querySelector(".line.current");
+    if (!row) return;
+
+    seeksMatch.current = false;
+    row.querySelector("mark.current")?.scrollIntoView({ block: "nearest", inline: "nearest" });
+  });
 
   const linked = line !== undefined && content.count >= line ? line : undefined;
   useLayoutEffect(() => reveal(linked), [linked]);
@@ -112,7 +126,7 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
   useLayoutEffect(() => {
     if (line === undefined && !wasTouched.current) reveal(firstError);
   }, [firstError]);
-  useLayoutEffect(() => reveal(hits[0]), [search]);
+  useLayoutEffect(() => reveal(hits[0]), [search, hits[0]]);
 
   const current = cursor && content.lineAt(cursor.number);
   const onKeyDown = (event: KeyboardEvent) => {
@@ -139,7 +153,12 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
     wasTouched.current = true;
   };
 
-  const hit = hits.indexOf(cursor?.number ?? 0);
+  const hit = cursor !== undefined && hits[cursor.hit] === cursor.number ? cursor.hit : -1;
+  const step = (by: 1 | -1) => {
+    const next = (by === 1 ? hit + 1 : Math.max(hit, 0) - 1 + hits.length) % hits.length;
+    reveal(hits[next], next);
+  };
+
   const count = content.count;
   const missingNotice = log.error?.code === 404 ? whyMissing : undefined;
   const isLive = !log.ended && log.error === undefined && outage.value === undefined;
@@ -154,7 +173,7 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
         search={search}
         status={isLive ? `${counted} · live` : counted}
         onSearch={setSearch}
-        onStep={(by) => reveal(hits.at(by === 1 ? (hit + 1) % hits.length : Math.max(hit, 0) - 1))}
+        onStep={step}
       />
       {missingNotice !== undefined && <p class="notice">{missingNotice}</p>}
       {log.error !== undefined && missingNotice === undefined && <ErrorMessage error={log.error} />}
@@ -177,7 +196,8 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
                 line={logLine}
                 numberColumns={numberColumns}
                 showsTime={showsTimestamps.value}
-                isHit={hitSet.has(logLine.number)}
+                search={hitSet.has(logLine.number) ? search : ""}
+                currentMatch={logLine.number === hits[hit] ? hit - hits.indexOf(logLine.number) : undefined}
                 isCurrent={logLine.number === cursor?.number}
                 isOpen={logLine.command === "group" && isOpen(logLine.number)}
                 onLink={() => onLine(logLine.number)}
@@ -203,14 +223,4 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
 function firstErrorOf({ content, ended }: Log, failed: boolean): number | undefined {
   if (!ended && !failed) return undefined;
   return content.firstError ?? (ended && failed ? content.errors.errorLine : undefined);
-}
-
-/** Returns the numbers of the lines that contain the search term, ignoring case. */
-function findLines({ content }: Log, search: string): readonly number[] {
-  if (search === "") return [];
-
-  const wanted = search.toLowerCase();
-  return content.lines
-    .filter(({ display }) => plainText(display).toLowerCase().includes(wanted))
-    .map(({ number }) => number);
 }

@@ -268,6 +268,25 @@ test("a failed log without annotations opens at the line that looks like an erro
   await expectOnScreen(logLine(page, "TypeError: no cart"));
 });
 
+test("an error and its link open a line that arrives late, and a search scrolls to each match in a long line", async () => {
+  const padding = "$(printf %06000d 0)";
+  const run = `echo "${padding} Needle ${padding} NEEDLE"; seq 1500; echo 'KeyError: price'; exit 1`;
+  await finished("late", { load: job([], { name: "rows", run }) });
+  const page = await open("late?view=overview", phone);
+  await region(page, "Failures").getByText("KeyError: price").click();
+  await expectOnScreen(logLine(page, "KeyError: price"));
+  await page.reload();
+  await expectOnScreen(logLine(page, "KeyError: price"));
+
+  const search = page.getByLabel("Search the log");
+  const match = (text: RegExp) => page.locator("mark.current", { hasText: text });
+  await search.fill("needle");
+  await expectOnScreen(match(/Needle/));
+  await page.getByRole("button", { name: "Wrap" }).click();
+  await search.press("Enter");
+  await expectOnScreen(match(/NEEDLE/));
+});
+
 test("a failed job leads with its final error, labels a guess, and skips a tolerated step", async () => {
   const lint = { name: "lint", run: "echo 'Error: style nit'; exit 1", "continue-on-error": true };
   const pack = { name: "pack", run: "echo 'ERROR: cache not found' >&2; seq 200 >&2; cp missing-file out" };
