@@ -185,6 +185,7 @@ function StepLog({ job, step, links }: Pick<Props, "job" | "links"> & { readonly
           key={`${runName} ${attempt}`}
           topic={{ namespace: job.owner.metadata.namespace ?? "", name: runName, attempt }}
           line={numberIn(query.line)}
+          isLinked={query.try !== undefined}
           failed={phase === "Failed" || attempt < last}
           whyMissing={whyLogIsLost(job.status)}
           onLine={(line) => route(links.toLog(job, step, line, attempt), true)}

@@ -27,6 +27,8 @@ interface Props {
   readonly topic: LogTopic;
   /** The line that the URL names, starting at 1. */
   readonly line: number | undefined;
+  /** Whether the URL names this log. The page then scrolls to the log's error, even if the URL has no line. */
+  readonly isLinked?: boolean;
   readonly onLine: (line: number) => void;
   /**
    * Whether the program has failed. The log then opens at a line that looks like an error, if it has no `::error::`
@@ -38,7 +40,7 @@ interface Props {
 }
 
 /** A growing log. Only the visible lines are rendered, so it stays fast with many lines. */
-export function LogView({ topic, line, onLine, failed = false, whyMissing }: Props) {
+export function LogView({ topic, line, isLinked = false, onLine, failed = false, whyMissing }: Props) {
   const log = useLog(topic);
   const { content, version } = log;
   const box = useRef<HTMLDivElement>(null);
@@ -121,8 +123,8 @@ export function LogView({ topic, line, onLine, failed = false, whyMissing }: Pro
 
   const linked = line !== undefined && content.count >= line ? line : undefined;
   useLayoutEffect(() => reveal(linked), [linked]);
-  useScrollToLog(box, linked);
   const firstError = firstErrorOf(log, failed);
+  useScrollToLog(box, line === undefined && isLinked ? firstError : linked);
   useLayoutEffect(() => {
     if (line === undefined && !wasTouched.current) reveal(firstError);
   }, [firstError]);

@@ -273,9 +273,12 @@ test("an error and its link open a line that arrives late, and a search scrolls 
   const run = `echo "${padding} Needle ${padding} NEEDLE"; seq 1500; echo 'KeyError: price'; exit 1`;
   await finished("late", { load: job([], { name: "rows", run }) });
   const page = await open("late?view=overview", phone);
-  await region(page, "Failures").getByText("KeyError: price").click();
+  await region(page, "Failures").locator("[href*='line=1502']").click();
   await expectOnScreen(logLine(page, "KeyError: price"));
   await page.reload();
+  await expectOnScreen(logLine(page, "KeyError: price"));
+  // An error has no line until the server has read its log.
+  await page.goto(page.url().replace("&line=1502", ""));
   await expectOnScreen(logLine(page, "KeyError: price"));
 
   const search = page.getByLabel("Search the log");
