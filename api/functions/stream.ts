@@ -29,6 +29,36 @@ export function encodeStreamFrame(type: number, payload: Uint8Array): Buffer {
   return frame;
 }
 
+/** Finds the end frame in a body that is forwarded as it arrives. It skips the data frames without copying them. */
+export class EndFrameFinder {
+  #prefix = Buffer.alloc(0);
+  #bytesToSkip = 0;
+  #payload: Buffer[] | undefined;
+
+  read(chunk: Buffer): void {
+    let rest = chunk;
+    while (this.#payload === undefined) {
+      const skipped = Math.min(this.#bytesToSkip, rest.byteLength);
+      const end = skipped + prefixBytes - this.#prefix.byteLength;
+      this.#bytesToSkip -= skipped;
+      this.#prefix = Buffer.concat([this.#prefix, rest.subarray(skipped, end)]);
+      rest = rest.subarray(end);
+      if (this.#prefix.byteLength < prefixBytes) return;
+      if (this.#prefix.readUInt8(0) === frameTypes.end) this.#payload = [];
+
+      this.#bytesToSkip = this.#prefix.readUInt32BE(1);
+      this.#prefix = Buffer.alloc(0);
+    }
+
+    this.#payload.push(rest);
+  }
+
+  /** The Status of a failure in JSON, or an empty string if no failure has been read. */
+  get failure(): string {
+    return Buffer.concat(this.#payload ?? []).toString();
+  }
+}
+
 /** Yields the complete frames of a body. */
 export async function* decodeStreamFrames(body: AsyncIterable<Uint8Array>): AsyncGenerator<StreamFrame> {
   let rest = Buffer.alloc(0);

@@ -6,7 +6,7 @@ export const FunctionMetrics = Type.Object(
     windowSeconds: Count("The period that the numbers cover."),
     calls: Count("The number of calls."),
     errors: Count(
-      "Calls that ended with a 5xx status, were rejected by kruntimes because the function was busy, or were interrupted.",
+      "Calls that ended with a 5xx status, failed during their stream, were rejected by kruntimes because the function was busy, or were interrupted.",
     ),
     latencyMs: Type.Optional(
       Type.Object(

@@ -1,5 +1,6 @@
 import type { FastifyReply } from "fastify";
 import type { Dispatcher } from "undici";
+import { EndFrameFinder, framingHeader } from "#api/functions/stream.ts";
 import { failureHeader } from "#api/gateway/api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 
@@ -7,8 +8,11 @@ export type ResponseHeaders = Readonly<Record<string, string | string[] | undefi
 
 /** The result of sending a call to one agent. */
 export type Delivery =
-  /** The response has started, and the rest is forwarded as it arrives. */
-  | { readonly kind: "answered"; readonly failure: string | undefined }
+  /**
+   * The response has started, and the rest is forwarded as it arrives. `failure` returns the reason of a failure that the
+   * agent has reported so far: in the headers, or at the end of a framed stream.
+   */
+  | { readonly kind: "answered"; readonly failure: () => string | undefined }
   /** No connection could be opened, so nothing was sent. */
   | { readonly kind: "unreachable"; readonly error: Error }
   /** The agent rejected the call before it started. */
@@ -34,6 +38,7 @@ export function forwardResponse(
   const { raw } = reply;
   let isSent = false;
   let rejection: Buffer[] | undefined;
+  let frames: EndFrameFinder | undefined;
   let detach = () => {};
   return {
     // Undici calls this when it has a connection, before it writes the first byte.
@@ -61,9 +66,11 @@ export function forwardResponse(
       if (headers["content-length"] === undefined) raw.flushHeaders();
 
       reply.hijack();
-      deliver({ kind: "answered", failure });
+      frames = headers[framingHeader] === undefined ? undefined : new EndFrameFinder();
+      deliver({ kind: "answered", failure: () => failure ?? reasonIn(frames?.failure) });
     },
     onResponseData(call, chunk) {
+      frames?.read(chunk);
       if (rejection !== undefined) rejection.push(chunk);
       else if (!raw.write(chunk)) call.pause();
     },
@@ -83,4 +90,13 @@ export function forwardResponse(
       else deliver({ kind: isSent ? "lost" : "unreachable", error });
     },
   };
+}
+
+/** @param status the JSON of a Status, which is incomplete if the response broke off */
+function reasonIn(status: string | undefined): string | undefined {
+  try {
+    return status ? ((JSON.parse(status) as ApiStatus).reason ?? "Unknown") : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -1,6 +1,7 @@
 import type { ServerResponse } from "node:http";
 import Fastify from "fastify";
 import { expect, onTestFinished, test } from "vitest";
+import { encodeStreamFrame, frameTypes, framingHeader } from "#api/functions/stream.ts";
 import { runs } from "#api/resources.ts";
 import { exposition } from "#process/registry.ts";
 import { FunctionRoutingFixture, failing, namespace } from "#test/support/function-routing-fixture.ts";
@@ -200,6 +201,27 @@ test("metrics count calls and errors only for functions that exist, and are adde
   await b.router.metrics.close();
   expect(await a.router.metrics.summary(namespace, "bad")).toMatchObject({ calls: 3, errors: 3 });
   expect(await a.router.metrics.summary(namespace, "good")).toMatchObject({ calls: 1, errors: 0 });
+});
+
+test.each([
+  ["a failure", '{"code":500,"reason":"HandlerFailed"}', 1],
+  ["a success", "", 0],
+])("a stream whose end frame reports %s is counted as that", async (_, status, errors) => {
+  const fixture = await FunctionRoutingFixture.start();
+  const lookalike = encodeStreamFrame(frameTypes.end, Buffer.from('{"reason":"Data"}'));
+  const frames = [
+    encodeStreamFrame(frameTypes.data, lookalike),
+    encodeStreamFrame(frameTypes.end, Buffer.from(status)),
+  ];
+  await fixture.run("f", undefined, (_, response) => {
+    response.writeHead(200, { [framingHeader]: "1" });
+    for (const byte of Buffer.concat(frames)) response.write(Buffer.of(byte));
+    response.end();
+  });
+  const { call, router, scrape } = await serve(fixture);
+  await call();
+  await expect.poll(() => router.metrics.summary(namespace, "f")).toMatchObject({ calls: 1, errors });
+  expect((await scrape()).includes('reason="HandlerFailed"} 1')).toBe(errors === 1);
 });
 
 test("the number of series is limited", async () => {

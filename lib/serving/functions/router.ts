@@ -42,6 +42,7 @@ export interface RoutedCall {
   readonly responseHeaders: (headers: ResponseHeaders) => ResponseHeaders;
 }
 
+type Answered = Extract<Delivery, { kind: "answered" }>;
 type NotStarted = Extract<Delivery, { kind: "unreachable" | "rejected" }>;
 
 /** The delay before replicas that could not take a call are tried again, in milliseconds. */
@@ -104,18 +105,21 @@ export class FunctionRouter {
     if (raw.destroyed) return void reply.hijack();
 
     const end = this.metrics.begin(call.namespace, call.name);
-    let reason: string | undefined;
+    let failureReason: (() => string | undefined) | undefined;
     const record = () => {
+      const reason = failureReason?.();
       const code = raw.headersSent ? raw.statusCode : callerLeft;
       const isInterrupted = raw.headersSent && !raw.writableEnded;
-      const isError = code >= 500 || reason === "TooManyCalls";
+      // A stream has sent its status code before it fails.
+      const hasFailedStream = reason !== undefined && code < 400;
+      const isError = code >= 500 || reason === "TooManyCalls" || hasFailedStream;
       end(code, isError ? (reason ?? "HandlerStatus") : isInterrupted ? "Interrupted" : undefined);
     };
 
     try {
-      reason = await this.#route(call, reply, target);
+      failureReason = await this.#route(call, reply, target);
     } catch (error) {
-      reason = error instanceof StatusError ? error.reason : "InternalError";
+      failureReason = () => (error instanceof StatusError ? error.reason : "InternalError");
       throw error;
     } finally {
       // A short response has already ended.
@@ -124,8 +128,8 @@ export class FunctionRouter {
     }
   }
 
-  /** Tries each replica, and then waits for a change. Returns the reason of a failure that the agent responded with. */
-  async #route(call: RoutedCall, reply: FastifyReply, first: CallTarget): Promise<string | undefined> {
+  /** Tries each replica, and then waits for a change. Returns the `failure` of the agent's response. */
+  async #route(call: RoutedCall, reply: FastifyReply, first: CallTarget): Promise<Answered["failure"] | undefined> {
     const { namespace, name } = call;
     const start = this.#clock.monotonic();
     const tried = new Map<string, NotStarted>();
