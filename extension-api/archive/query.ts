@@ -18,6 +18,7 @@ const filters = new Map<string, (value: string) => Partial<ListQuery>>([
   ["status.reason", (reason) => ({ reason })],
   ["status.restoredFrom.uid", (restoredFrom) => ({ restoredFrom })],
   ["nameContains", (nameContains) => ({ nameContains })],
+  ["search", (search) => ({ search })],
   ["since", (text) => ({ since: timeOf("since", text) })],
   ["until", (text) => ({ until: timeOf("until", text) })],
 ]);

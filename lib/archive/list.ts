@@ -3,7 +3,8 @@
  */
 import { type Kysely, sql } from "kysely";
 import { type ArchivePage, type ArchiveQuery, InvalidQueryError, type ReindexCursor } from "./port.ts";
-import type { Tables } from "./schema.ts";
+import type { Engine, Tables } from "./schema.ts";
+import { matchesSearch } from "./search.ts";
 import { everyRunTerm, filterOf, versionTerm } from "./terms.ts";
 
 /** Selects the index entries of a term, newest first. */
@@ -18,8 +19,8 @@ export const withTerm = (db: Kysely<Tables>, term: Uint8Array) =>
 const findAny = (terms: readonly Buffer[]) =>
   sql`(select 1 from kruntimes_terms o where o.term in (${sql.join(terms)}) and o.created = t.created and o.run_id = t.run_id limit 1)`;
 
-export async function listRuns(db: Kysely<Tables>, query: ArchiveQuery): Promise<ArchivePage> {
-  const { limit, nameContains } = query;
+export async function listRuns(db: Kysely<Tables>, query: ArchiveQuery, engine: Engine): Promise<ArchivePage> {
+  const { limit, nameContains, search } = query;
   // A timestamp can have microseconds, and PostgreSQL rejects a fraction as a value for an integer column.
   const since = Math.ceil(query.since ?? 0);
   const until = Math.ceil(query.until ?? Number.MAX_SAFE_INTEGER);
@@ -48,6 +49,7 @@ export async function listRuns(db: Kysely<Tables>, query: ArchiveQuery): Promise
     if (excluded.length > 0) select = select.where(findAny(excluded), "is", null);
     // Names contain no wildcards and no spaces, so a search for any other character matches nothing.
     if (nameContains) select = select.where("r.name", "like", `%${nameContains.replace(/[^a-z0-9.-]/g, " ")}%`);
+    if (search) select = select.where(matchesSearch(search, engine));
 
     rows.push(
       ...(await select

@@ -35,6 +35,8 @@ export interface ArchiveQuery {
   readonly name?: string | undefined;
   /** A part of the name. This filter has no index. */
   readonly nameContains?: string | undefined;
+  /** A part of the name, of the title or of the Workflow's name, in any case. This filter has no index. */
+  readonly search?: string | undefined;
   readonly uid?: string | undefined;
   readonly workflow?: string | undefined;
   readonly phase?: string | undefined;

@@ -100,7 +100,7 @@ export function sqlArchive(dialect: Dialect, engine: Engine, { locate, preamble 
 
     relabel: (run, expected) => useExpected(expected, (db) => relabel(db, run)),
 
-    list: (query) => use((db) => listRuns(db, query)),
+    list: (query) => use((db) => listRuns(db, query, engine)),
 
     async find(namespaceUid, member) {
       const row = await use((db) =>

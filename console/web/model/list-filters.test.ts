@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { dayRange, hasInput, waitingGates } from "./list-filters.ts";
+import { archiveSelectors, dayRange, hasInput, waitingGates } from "./list-filters.ts";
 
 test("a range of days includes the whole last day in the local time zone", () => {
   expect(dayRange("2026-01-30", "2026-01-31")).toEqual([
@@ -12,6 +12,15 @@ test("a range of days includes the whole last day in the local time zone", () =>
 test("an invalid range of days is explained", () => {
   expect(dayRange("yesterday", "")).toBe('"yesterday" is not a date. Use the format YYYY-MM-DD.');
   expect(dayRange("2026-02-01", "2026-01-31")).toBe("The From date is after the To date.");
+});
+
+test("a search also asks the archive for the runs of Workflows whose own title matches", () => {
+  const titled = (name: string, title: string) => ({
+    metadata: { name, uid: name },
+    spec: { name: title, "run-name": "Today", jobs: {} },
+  });
+  const workflows = [titled("etl", "Sales report"), titled("ci", "Tests"), titled("sales", "Sales")];
+  expect(archiveSelectors({ q: " Sales" }, workflows)).toEqual(["search=sales", "spec.workflowRef.name=etl"]);
 });
 
 const metadata = { name: "run", uid: "run" };

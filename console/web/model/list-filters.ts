@@ -1,5 +1,6 @@
 /** The rules by which lists are filtered and sorted. */
 import { archiveSelector } from "#api/archive/api.ts";
+import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { blockingCondition } from "#sdk/workflows/tree-model.ts";
@@ -32,8 +33,12 @@ export function dayRange(from: string, to: string): readonly [start: number, end
 
 const exactInput = /^([\w-]+)=(.*)$/s;
 
-/** Converts the filters in the URL of the list to field selectors for the archive. A run can match any of them. */
-export function archiveSelectors(query: Readonly<Record<string, string>>): string[] {
+/**
+ * Converts the filters in the URL of the list to field selectors for the archive. A run can match any of them.
+ *
+ * @param workflows a run with a `run-name` does not record the `name` of its Workflow, so a search also needs these
+ */
+export function archiveSelectors(query: Readonly<Record<string, string>>, workflows: readonly Workflow[]): string[] {
   const { q = "", phase = "", from = "", to = "", input = "", workflow, waiting } = query;
   const days = dayRange(from, to);
   const reason = phase === "Stopped" || phase === "Terminated" ? phase : undefined;
@@ -55,7 +60,11 @@ export function archiveSelectors(query: Readonly<Record<string, string>>): strin
     inputs: name ? { [name]: value } : {},
   } as const;
   const word = q.trim().toLowerCase() || undefined;
-  const searches = [{ nameContains: word }, ...(word && !workflow ? [{ "spec.workflowRef.name": word }] : [])];
+  const foundByTitle = workflows
+    .filter(({ spec }) => word && spec["run-name"] !== undefined && spec.name?.toLowerCase().includes(word))
+    .map(({ metadata }) => metadata.name)
+    .filter((other) => !other.includes(word ?? "") && (!workflow || other === workflow));
+  const searches = [{ search: word }, ...foundByTitle.map((other) => ({ "spec.workflowRef.name": other }))];
   return searches.map((search) => archiveSelector(filters, { "status.reason": reason, ...search }));
 }
 

@@ -130,15 +130,14 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
   const { q = "", workflow = "", input = "", waiting } = query;
   const setFilter = useSetFilter();
   const [limit, setLimit] = useState(archiveStep);
-  const list = useWorkflowRuns(namespace, archiveSelectors(query), limit);
+  const workflows = useObjects<Workflow>(
+    q === "" ? undefined : { resource: "workflows", ...(namespace && { namespace }) },
+  );
+  const list = useWorkflowRuns(namespace, archiveSelectors(query, [...workflows.objects.values()]), limit);
   const gates = useMemo(() => waitingGates([...list.objects.values()]), [list.objects]);
   const waits = useMemo(() => otherWaits([...list.objects.values()]), [list.objects]);
   const retried = useMemo(() => retriedRuns([...list.objects.values()]), [list.objects]);
   const phaseOf = useMemo(() => displayRunPhases([...list.objects.values()]), [list.objects]);
-  // A run with a `run-name` does not record the `name` of its Workflow, so a search also needs the Workflows.
-  const workflows = useObjects<Workflow>(
-    q === "" ? undefined : { resource: "workflows", ...(namespace && { namespace }) },
-  );
   const titles = new Map(
     workflows.objects.values().map(({ metadata, spec }) => [objectKey(metadata.namespace, metadata.name), spec.name]),
   );

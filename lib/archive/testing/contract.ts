@@ -87,6 +87,23 @@ export function testArchiveContract(current: () => Archive): void {
     }
   });
 
+  test("a search matches a part of the name, of the title or of the Workflow's name, and nothing else", async () => {
+    await put("a", { status: { displayName: 'Über "Q3" [eu], 100% 🎉' }, spec: { inputs: { odd: "\u0000\ud800" } } });
+    await put("x", { spec: { workflowRef: { name: "nightly-load" }, inputs: { displayName: "über" } } });
+    const cases = {
+      üBER: "a",
+      '"q3" [EU], 100% 🎉': "a",
+      "LY-lo": "x",
+      X: "x",
+      l: "xa",
+      "*": "",
+      "?": "",
+      ".": "",
+      "\\": "",
+    };
+    for (const [search, expected] of Object.entries(cases)) expect(await names({ search }), search).toBe(expected);
+  });
+
   test("the input filter sees defaults and the values of a Retry", async () => {
     const record = archiveRecord("a", { spec: { inputs: { size: "1" } }, status: { inputs: { size: "2" } } });
     const snapshot = buildTemplateSnapshot(record.workflowRun, {
