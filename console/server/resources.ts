@@ -3,6 +3,7 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { queueAnnotations } from "#api/runs/queue-order.ts";
 import { withJobCounts } from "#api/workflows/summary.ts";
 import type { Selection, Watchable } from "../protocol.ts";
 import { resourceOf } from "../watchable.ts";
@@ -20,7 +21,7 @@ export function permissionsFor({ resource, namespace, name }: Selection): Resour
  * use them.
  */
 export function trimForList(resource: Watchable, object: KubeObject): KubeObject {
-  const { annotations: _, ...metadata } = object.metadata;
+  const { annotations = {}, ...metadata } = object.metadata;
   if (resource === "workflowruns") {
     const { spec, status } = object as WorkflowRun;
     const { jobs: _jobs, github: _github, ...restOfSpec } = spec;
@@ -38,7 +39,13 @@ export function trimForList(resource: Watchable, object: KubeObject): KubeObject
     const { spec, status } = object as Run;
     const { source: _source, env: _env, artifactInputs: _inputs, install: _install, ...restOfSpec } = spec;
     const { outputs: _outputs, artifactRefs: _refs, ...restOfStatus } = status ?? { phase: "Pending" as const };
-    return { ...object, metadata, spec: restOfSpec, status: restOfStatus } as KubeObject;
+    const kept = Object.fromEntries(Object.entries(annotations).filter(([key]) => queueAnnotations.includes(key)));
+    return {
+      ...object,
+      metadata: { ...metadata, annotations: kept },
+      spec: restOfSpec,
+      status: restOfStatus,
+    } as KubeObject;
   }
 
   if (resource === "functions") {

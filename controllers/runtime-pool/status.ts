@@ -1,12 +1,12 @@
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { type Condition, isDeleting } from "#api/meta.ts";
-import { isPullFailure } from "#api/runtimes/pod-problem.ts";
 import { sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
 import { findCondition, setCondition } from "#api/status/conditions.ts";
 import { withStalled } from "#api/status/kstatus.ts";
 import { hasPodEnded, isDraining, isReady } from "#controllers/pods.ts";
-import type { ContainerStatus, Pod } from "#kube/builtin.ts";
+import type { Pod } from "#kube/builtin.ts";
+import { startProblemOf } from "#kube/pod-start.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { type ObservedState, type PoolPod, rolloutOf } from "./observe.ts";
 import type { Problem } from "./problem.ts";
@@ -188,44 +188,13 @@ const rejectionAdvice: readonly (readonly [RegExp, string])[] = [
   [/denied .*(readiness|liveness) ?probe/is, "To add probes to the runtime container, set spec.defaultProbes to true."],
 ];
 
-/** The waiting reasons of a starting container that do not indicate a problem. */
-export const startingReasons: ReadonlySet<string | undefined> = new Set([
-  undefined,
-  "ContainerCreating",
-  "PodInitializing",
-]);
-
-/** Returns Kubernetes' explanation of why a Pod cannot be scheduled or a container cannot run. */
 function failingPod(activePods: readonly PoolPod[]): Problem | undefined {
   for (const { pod } of activePods) {
-    const { conditions, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-    const placed = findCondition(conditions, "PodScheduled");
-    if (placed?.status === "False") return failing(pod, `${placed.reason}: ${placed.message ?? "no message"}`);
-
-    const waiting = [...initContainerStatuses, ...containerStatuses].find(
-      ({ state }) => !startingReasons.has(state?.waiting?.reason),
-    );
-    if (waiting !== undefined) return failing(pod, `container ${waiting.name}: ${whyWaiting(waiting)}`);
+    const problem = startProblemOf(pod);
+    if (problem !== undefined) return { reason: "PodsFailing", message: `Pod ${pod.metadata.name}, ${problem}` };
   }
 
   return undefined;
-}
-
-function whyWaiting({ image, state, lastState }: ContainerStatus): string {
-  const { reason, message = "no message" } = state?.waiting ?? {};
-  const ended = lastState?.terminated;
-  const output = ended?.message === undefined ? "" : `; ${ended.message.trim()}`;
-
-  // The kubelet's message only has the back-off time, which changes with every restart.
-  if (ended !== undefined && (reason === "CrashLoopBackOff" || reason === "RunContainerError")) {
-    const cause = ended.reason === undefined || ended.reason === "Error" ? "" : ` (${ended.reason})`;
-    return `CrashLoopBackOff: exit code ${ended.exitCode}${cause}${output}`;
-  }
-
-  if (image === undefined || !isPullFailure(reason)) return `${reason}: ${message}${output}`;
-
-  const response = message.replace(/^Back-off pulling image "[^"]*"(: (ErrImagePull: )?)?/, "");
-  return `${reason}: cannot pull image "${image}"${response && `: ${response}`}`;
 }
 
 /** A crashing container runs for a moment after each back-off. Its problem lasts until its Pod is ready. */
@@ -239,11 +208,6 @@ function lastingCrash(
   const isStalled = findCondition(status?.conditions, "Stalled")?.status === "True";
   return isUnready ? { reason: "PodsFailing", message, isStalled } : undefined;
 }
-
-const failing = (pod: Pod, message: string): Problem => ({
-  reason: "PodsFailing",
-  message: `Pod ${pod.metadata.name}, ${message}`,
-});
 
 const hasOnlyIsolatedPods = ({ spec }: Runtime): boolean =>
   spec.replicas === 0 && spec.autoscaling === undefined && spec.isolatedPods !== undefined;

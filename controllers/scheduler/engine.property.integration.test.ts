@@ -4,10 +4,11 @@ import type { PersistentWorkspace, PersistentWorkspaceStatus } from "#api/kinds/
 import type { RunStatus } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { currentAgentVersion } from "#api/runtimes/agent-version.ts";
+import { capacityOfPod } from "#api/runtimes/pod-capacity.ts";
 import { decide } from "./decide.ts";
 import { Ledger } from "./ledger.ts";
 import { defaultPlugins } from "./plugins.ts";
-import { capacityOfPod, viewPod } from "./pod-view.ts";
+import { viewPod } from "./pod-view.ts";
 import { makePod, makeRun, makeWorkspace, type RunOptions, requires } from "./testing/builders.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 import { workloadOf } from "./workload.ts";

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
+import { capacityOfPod } from "#api/runtimes/pod-capacity.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { trimPod } from "./caches.ts";
-import { type Availability, capacityOfPod, viewPod } from "./pod-view.ts";
+import { type Availability, viewPod } from "./pod-view.ts";
 import { makePod, makeReplicaSet } from "./testing/builders.ts";
 
 /** A Pod whose `runtime` container the kubelet has not reported yet. */

@@ -1,13 +1,13 @@
 import { describeStore } from "#api/artifacts/store-location.ts";
-import { type Amounts, amountsOf } from "#api/kubernetes/quantity.ts";
-import { annotations, group, labels } from "#api/labels.ts";
+import type { Amounts } from "#api/kubernetes/quantity.ts";
+import { group, labels } from "#api/labels.ts";
 import { isDeleting, objectKey } from "#api/meta.ts";
 import { referenceKey } from "#api/runs/references.ts";
 import { agentVersionOf } from "#api/runtimes/agent-version.ts";
+import { capacityOfPod } from "#api/runtimes/pod-capacity.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/runtimes/pod-layout.ts";
 import { identityOfPod, offeredIdentityKeys } from "#api/runtimes/program-identity.ts";
 import { type Size, sizeOfPod, templateSize } from "#api/runtimes/sizes.ts";
-import { capacityOf } from "#api/runtimes/spec.ts";
 import type { PodSpace } from "#api/workspaces/disk-space.ts";
 import {
   hasDiskPressure,
@@ -20,7 +20,6 @@ import {
 } from "#controllers/pods.ts";
 import type { Pod, PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import { storeOfPod } from "#stores/descriptors.ts";
-import { parseJson } from "#util/json.ts";
 import type { PodFeatures } from "./up-to-date.ts";
 
 /**
@@ -55,26 +54,6 @@ export interface PodView extends PodFeatures {
   /** The Pod's disk is nearly full. */
   readonly diskPressure?: true;
   readonly space?: PodSpace;
-}
-
-/** A Pod whose capacity annotation cannot be parsed has no capacity, so that no Run is assigned to it. */
-const noCapacity: Amounts = {};
-
-/**
- * The logical capacity that a Pod declares. Defaults to `runs: 2`. Nothing is derived from the containers of an older
- * Pod, because its agent enforces the declared amounts and would hand the Run back.
- */
-export function capacityOfPod(pod: Pod): Amounts {
-  const text = pod.metadata.annotations?.[annotations.capacity];
-  if (text === undefined) return capacityOf({}) ?? noCapacity;
-
-  try {
-    const value: unknown = parseJson(text);
-    if (typeof value !== "object" || value === null || Array.isArray(value)) return noCapacity;
-    return amountsOf(value as Record<string, number | string>) ?? noCapacity;
-  } catch {
-    return noCapacity;
-  }
 }
 
 /**

@@ -1,16 +1,22 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { annotations, labels } from "#api/labels.ts";
-import { autoscalingOf, capacityOf, desiredReplicasOf, replicasOf } from "#api/runtimes/spec.ts";
+import { labels } from "#api/labels.ts";
+import { queueOf } from "#api/runs/queue-order.ts";
+import { autoscalingOf, desiredReplicasOf, replicasOf } from "#api/runtimes/spec.ts";
+import { findCondition } from "#api/status/conditions.ts";
 import type { Pod } from "#kube/builtin.ts";
+import { now } from "../browser/clock.ts";
 import { useObjects } from "../live/objects.ts";
+import { listPath, withQuery } from "../model/paths.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ErrorMessage } from "../parts/error-message.tsx";
+import { Meter } from "../parts/meter.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
+import { RuntimePods } from "../parts/runtime-pods.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
 import { runColumns } from "./runs.tsx";
-import { Meter, slotsOf, usedSlotsOf } from "./runtimes.tsx";
+import { slotsOf, usedSlotsOf } from "./runtimes.tsx";
 
 interface RuntimePageProps {
   readonly namespace: string;
@@ -38,14 +44,8 @@ export function RuntimePage({ namespace, name }: RuntimePageProps) {
               created <Ago time={runtime.metadata.creationTimestamp} />
             </span>
           </p>
-          {runtime.status?.conditions
-            ?.filter(({ type, status }) => type === "Available" && status !== "True")
-            .map(({ reason, message }) => (
-              <p key={reason} class="notice">
-                <strong>{reason}</strong> {message}
-              </p>
-            ))}
-          <Work namespace={namespace} name={name} slots={capacityOf(runtime.spec)?.runs ?? 0} />
+          <Notices of={runtime} />
+          <Work namespace={namespace} name={name} />
           <DetailTabs
             resource="runtimes"
             namespace={namespace}
@@ -75,55 +75,78 @@ function ScalingRange({ runtime }: { readonly runtime: Runtime }) {
   );
 }
 
-function Work({ namespace, name, slots }: RuntimePageProps & { readonly slots: number }) {
-  const pods = useObjects<Pod>({ resource: "pods", namespace, labelSelector: `${labels.runtime}=${name}` });
-  const fieldSelector = [`spec.runtime=${name}`, ...unfinishedSelector].join(",");
-  const runs = useObjects<Run>({ resource: "runs", namespace, fieldSelector });
-  const activeRuns = [...runs.objects.values()];
-  const queue = activeRuns.filter(({ status }) => status?.assignedPod === undefined);
-  const byPod = Map.groupBy(activeRuns, ({ status }) => status?.assignedPod ?? "");
-  const columns: readonly Column<Pod>[] = [
-    { title: "Pod", main: true, cell: ({ metadata }) => metadata.name },
-    { title: "State", cell: stateOf },
-    { title: "Slots", cell: ({ metadata }) => <Meter value={byPod.get(metadata.name)?.length ?? 0} of={slots} /> },
-    { title: "Node", wide: true, cell: ({ spec }) => spec.nodeName },
-    { title: "Started", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
-  ];
+/** Explains why Pods are missing or failing. During a broken rollout, the old Pods keep the Runtime available. */
+function Notices({ of: { status } }: { readonly of: Runtime }) {
+  const conditionIf = (type: string, value: string) => {
+    const condition = findCondition(status?.conditions, type);
+    return condition?.status === value ? condition : undefined;
+  };
+
+  const degraded = conditionIf("Degraded", "True");
+  const progress = conditionIf("Progressing", "True") ?? conditionIf("Available", "False");
+  // The message of a blocked rollout includes its progress.
+  const isRepeated = progress !== undefined && degraded?.message.includes(progress.message);
+  const notices = [degraded, ...(status?.shortages ?? []), isRepeated ? undefined : progress];
   return (
     <>
-      <h2>Pods</h2>
-      {pods.error === undefined ? (
-        <Table
-          columns={columns}
-          rows={[...pods.objects.values()]}
-          empty={pods.synced ? "This Runtime has no Pods." : "Loading…"}
-        />
-      ) : (
-        <ErrorMessage error={pods.error} />
+      {notices.map(
+        (notice) =>
+          notice && (
+            <p key={notice.message} class={notice === degraded ? "notice bad" : "notice"}>
+              <strong>{notice.reason}</strong> {notice.message}
+            </p>
+          ),
       )}
-      {runs.error !== undefined && <ErrorMessage error={runs.error} />}
-      <h2>Active Runs</h2>
-      <Table
-        columns={runColumns}
-        rows={activeRuns.filter(({ status }) => status?.assignedPod !== undefined)}
-        empty={runs.synced ? "No Runs are active." : "Loading…"}
-      />
-      <h2>Queue</h2>
-      <Table columns={queueColumns} rows={queue} empty={runs.synced ? "No Runs are queued." : "Loading…"} />
     </>
   );
 }
 
-const queueColumns: readonly Column<Run>[] = [
-  ...runColumns.slice(0, 2),
-  { title: "Reason for waiting", cell: ({ status }) => status?.message ?? status?.reason },
-  { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
-];
+/** The number of queued Runs that the page shows. */
+const maxQueued = 100;
 
-function stateOf({ metadata, status }: Pod): string {
-  if (metadata.deletionTimestamp !== undefined) return "Terminating";
-  if (metadata.annotations?.[annotations.draining] !== undefined) return "Draining";
+function Work({ namespace, name }: RuntimePageProps) {
+  const pods = useObjects<Pod>({ resource: "pods", namespace, labelSelector: `${labels.runtime}=${name}` });
+  const fieldSelector = [`spec.runtime=${name}`, ...unfinishedSelector].join(",");
+  const runs = useObjects<Run>({ resource: "runs", namespace, fieldSelector });
+  const unfinished = [...runs.objects.values()];
+  const queue = queueOf(unfinished, now());
+  const shown = queue.slice(0, maxQueued);
+  const queueColumns: readonly Column<Run>[] = [
+    { title: "Position", cell: (run) => shown.indexOf(run) + 1 },
+    ...runColumns.filter(({ title }) => title === "Name" || title === "Workflow run"),
+    { title: "Priority", wide: true, cell: ({ spec }) => spec.priority ?? 0 },
+    { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
+  ];
 
-  const isReady = status?.conditions?.some(({ type, status: value }) => type === "Ready" && value === "True");
-  return isReady ? "Ready" : (status?.phase ?? "Pending");
+  const podUids = new Set(pods.objects.values().map(({ metadata }) => metadata.uid));
+  // The user may lack the permission to list Pods, and a lost Pod can be deleted before its Runs have ended.
+  const elsewhere = unfinished.filter(({ status }) => status?.assignedPodUID && !podUids.has(status.assignedPodUID));
+  return (
+    <>
+      <section class="tool" aria-label="Pods">
+        <h2>Pods</h2>
+        {pods.error === undefined ? <RuntimePods pods={pods} runs={unfinished} /> : <ErrorMessage error={pods.error} />}
+      </section>
+      {runs.error !== undefined && <ErrorMessage error={runs.error} />}
+      {elsewhere.length > 0 && (pods.synced || pods.error !== undefined) && (
+        <section class="tool" aria-label="Other active Runs">
+          <h2>Other active Runs</h2>
+          <Table columns={runColumns} rows={elsewhere} wraps empty="" />
+        </section>
+      )}
+      <section class="tool" aria-label="Queue">
+        <h2>Queue</h2>
+        <Table columns={queueColumns} rows={shown} wraps empty={runs.synced ? "No Runs are queued." : "Loading…"} />
+        {queue.length > maxQueued && (
+          <p class="dim">
+            These are the next {maxQueued} of{" "}
+            <a href={withQuery(listPath(namespace, "runs"), { q: name, phase: "Pending" })}>
+              {queue.length.toLocaleString("en")} pending Runs
+            </a>
+            .
+          </p>
+        )}
+      </section>
+    </>
+  );
 }

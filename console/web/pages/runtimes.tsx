@@ -1,5 +1,6 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { capacityOf, desiredReplicasOf } from "#api/runtimes/spec.ts";
+import { Meter } from "../parts/meter.tsx";
 import { nameColumn, ObjectList } from "../parts/object-list.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
@@ -33,14 +34,5 @@ export function Runtimes({ namespace }: { readonly namespace?: string }) {
         </>
       }
     />
-  );
-}
-
-/** Shows how much of a capacity is in use. */
-export function Meter({ value, of }: { readonly value: number; readonly of: number }) {
-  return (
-    <span class="meter">
-      <meter min={0} max={Math.max(of, 1)} value={value} aria-hidden="true" /> {value} of {of}
-    </span>
   );
 }

@@ -17,6 +17,8 @@ interface Props<T> {
   readonly rows: readonly T[];
   /** False while rows are still arriving. Default: true. */
   readonly isComplete?: boolean;
+  /** Wraps long names and messages instead of cutting them off. All rows are then rendered, as their heights differ. */
+  readonly wraps?: boolean;
   readonly empty: ComponentChildren;
 }
 
@@ -31,7 +33,7 @@ export function Table<T extends KubeObject>(props: Props<T>) {
 
 /** A table of any length. Only the visible rows and the row that has the Tab stop are rendered. */
 export function Rows<T>(props: Props<T> & { readonly keyOf: (row: T, index: number) => string }) {
-  const { columns, rows, keyOf, isComplete = true, empty } = props;
+  const { columns, rows, keyOf, isComplete = true, wraps = false, empty } = props;
   const body = useRef<HTMLTableSectionElement>(null);
   const [range, setRange] = useState({ first: 0, last: 60 });
   useEffect(() => {
@@ -56,14 +58,15 @@ export function Rows<T>(props: Props<T> & { readonly keyOf: (row: T, index: numb
   const { active, ...handlers } = useTableFocus(body, keys, isComplete);
   if (rows.length === 0) return <p class="dim empty">{empty}</p>;
 
-  const visible = Array.from({ length: range.last - range.first }, (_, offset) => range.first + offset);
+  const { first, last } = wraps ? { first: 0, last: rows.length } : range;
+  const visible = Array.from({ length: last - first }, (_, offset) => first + offset);
   const renderedIndexes = [...new Set([...visible, active])]
     .filter((index) => index < rows.length)
     .sort((a, b) => a - b);
   const gap = (key: string, count: number) =>
     count > 0 ? [<Gap key={key} rows={count} columns={columns.length} />] : [];
   return (
-    <table class="rows" aria-rowcount={rows.length + 1}>
+    <table class={wraps ? "rows wraps" : "rows"} aria-rowcount={rows.length + 1}>
       <thead>
         <tr>
           {columns.map(({ title, wide }) => (
