@@ -14,7 +14,7 @@ import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ErrorMessage } from "../parts/error-message.tsx";
 import { FunctionCall } from "../parts/function-call.tsx";
 import { CallMetrics } from "../parts/function-metrics.tsx";
-import { Revisions } from "../parts/function-revisions.tsx";
+import { describeRevision, Revisions } from "../parts/function-revisions.tsx";
 import { LogView } from "../parts/log-view.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
@@ -33,6 +33,7 @@ export function FunctionPage({ namespace, name }: { readonly namespace: string; 
       {(current) => {
         const { metadata, spec, status } = current;
         const { runtime, mode } = spec.template.spec;
+        const serving = status?.revisions?.find(({ number }) => number === status.deployedRevision);
         return (
           <>
             <h1>{name}</h1>
@@ -40,7 +41,7 @@ export function FunctionPage({ namespace, name }: { readonly namespace: string; 
               <Phase phase={phaseOf(current)} />
               <span>{readyOf(current)} replicas ready</span>
               {spec.autoscaling !== undefined && <span>{scalingRange(current)}</span>}
-              {Boolean(status?.deployedRevision) && <span>serving revision {status?.deployedRevision}</span>}
+              {serving && <span>serving revision {describeRevision(serving)}</span>}
               <span>handler {mode?.function?.handler}</span>
               <span>
                 Runtime <a href={objectPath("runtimes", namespace, runtime)}>{runtime}</a>
@@ -115,7 +116,7 @@ function Replicas({ of }: { readonly of: FunctionResource }) {
     <section aria-label="Replicas">
       <h2>Replicas</h2>
       {error === undefined ? (
-        <Table columns={columns} rows={rows} empty={synced ? "This Function has no replicas now." : "Loading…"} />
+        <Table columns={columns} rows={rows} wraps empty={synced ? "This Function has no replicas now." : "Loading…"} />
       ) : (
         <ErrorMessage error={error} />
       )}

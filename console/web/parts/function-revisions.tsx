@@ -9,6 +9,10 @@ import { Ago } from "./time.tsx";
 
 const commitColumn: Column<FunctionRevision> = { title: "Commit", cell: ({ commit }) => commit?.slice(0, 12) };
 
+/** A rollback gives an earlier revision a new number. */
+export const describeRevision = ({ number, previousNumber }: FunctionRevision): string =>
+  previousNumber === undefined ? `${number}` : `${number} (restores revision ${previousNumber})`;
+
 /** The revision history of a Function, with buttons that roll back after a confirmation. */
 export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; readonly mayRollBack: boolean }) {
   const { namespace = "", name } = of.metadata;
@@ -46,7 +50,7 @@ export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; 
       ),
   };
   const columns: readonly Column<FunctionRevision>[] = [
-    { title: "Revision", main: true, cell: ({ number }) => number },
+    { title: "Revision", main: true, cell: describeRevision },
     { title: "State", cell: (revision) => <Phase phase={revisionState(of, revision)} /> },
     ...(of.status?.revisions?.some(({ commit }) => commit !== undefined) ? [commitColumn] : []),
     { title: "Last failure", wide: true, cell: ({ failure }) => failure?.message.split("\n")[0] },
@@ -60,6 +64,7 @@ export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; 
         columns={columns}
         rows={of.status?.revisions?.toReversed() ?? []}
         keyOf={({ hash }) => hash}
+        wraps
         empty="This Function has no revisions yet."
       />
       <dialog ref={dialog} aria-label={`Roll back ${name}`}>
