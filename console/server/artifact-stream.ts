@@ -79,7 +79,8 @@ async function permissionsInUse(
   return [{ verb: "get", group: runs.group, resource, namespace, name }, ...candidates.filter((_, at) => allowed[at])];
 }
 
-function whileAuthorized(
+/** Calls `end` when the caller loses a permission or the login expires. */
+export function whileAuthorized(
   caller: Caller,
   permissions: readonly ResourceAttributes[],
   clock: Clock,

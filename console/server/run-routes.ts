@@ -1,25 +1,23 @@
 import type { FastifyInstance, FastifyReply } from "fastify";
 import { runs } from "#api/resources.ts";
+import { Closed, Text } from "#api/schema/contract.ts";
 import { SessionResult } from "#api/sessions/messages.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { cancelRun } from "#sdk/runs/runs.ts";
-import type { Clock, Random } from "#system/ports.ts";
 import { CancelRequest, FilesRequest, RunPermissions, TestCall, TestCallResult } from "../schemas.ts";
+import { type ArtifactDeps, attachment } from "./artifact-stream.ts";
 import type { CallerOf } from "./authentication.ts";
 import { isCallerAllowed } from "./permissions.ts";
 import { listFiles, sessionPermission } from "./session-access.ts";
+import { streamSessionFile } from "./session-download.ts";
 import { testCall } from "./test-call.ts";
 
 /**
- * Adds the routes that cancel a Run, list the files of a session, and call a function. Listing files is a POST, because
- * it connects to the session and resets its idle timeout.
+ * Adds the routes that cancel a Run, read the files of a session, and call a function. Listing files is a POST, because
+ * it resets the session's idle timeout. A download does too, but only a GET lets the browser stream it to a file.
  */
-export function addRunRoutes(
-  app: FastifyInstance,
-  callerOf: CallerOf,
-  { clock, random }: { readonly clock: Clock; readonly random: Random },
-): void {
+export function addRunRoutes(app: FastifyInstance, callerOf: CallerOf, { clock, random, limits }: ArtifactDeps): void {
   addRoute(
     app,
     {
@@ -74,6 +72,29 @@ export function addRunRoutes(
       const { path, after } = request.body;
       const page = { path: path || ".", ...(after && { after }) };
       return listFiles(request.params, page, { client, clock, random, signal: whenClosed(reply) });
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/files/:namespace/:name",
+      operationId: "downloadFile",
+      summary: "Downloads a file of a session",
+      query: Closed({ path: Text("The path of the file.") }),
+      responses: { 200: { description: "The contents of the file.", mediaType: "application/octet-stream" } },
+    },
+    async (request, reply) => {
+      const caller = await callerOf(request);
+      limits.hold("stream", caller, reply.raw);
+      const { path } = request.query;
+      const body = await streamSessionFile(request.params, path, { caller, clock, random, signal: whenClosed(reply) });
+      return reply
+        .header("content-disposition", attachment(path.slice(path.lastIndexOf("/") + 1)))
+        .header("x-accel-buffering", "no")
+        .type("application/octet-stream")
+        .send(body);
     },
   );
 

@@ -120,7 +120,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addWorkflowRoutes(app, callerOf, clock);
   addFunctionRoutes(app, callerOf);
   addBatchRoutes(app, callerOf, options);
-  addRunRoutes(app, callerOf, options);
+  addRunRoutes(app, callerOf, { ...options, limits });
   addArtifactRoutes(app, callerOf, { ...options, limits });
   addReportRoutes(app, callerOf, { ...options, limits });
 

@@ -15,6 +15,7 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "cli/mcp/",
     "cli/sessions/",
     "console/server/session-access.ts",
+    "console/server/session-download.ts",
     "console/server/terminal-relay.ts",
     "console/web/browser/terminal.ts",
     "console/web/live/shell.ts",

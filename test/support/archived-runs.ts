@@ -11,7 +11,9 @@ import { namespace, type TestCluster } from "#test/integration/support/cluster.t
  * `staging`.
  */
 export async function createRelease(cluster: TestCluster): Promise<void> {
-  const checks = { lint: job([], { name: "style", run: "echo style is fine" }) };
+  const checks = {
+    lint: job([], { name: "style", run: 'echo style is fine | tee "$KRUNTIME_ARTIFACTS_DIR/lint.txt"' }),
+  };
   await cluster.create(workflows, { metadata: { name: "checks", namespace }, spec: { jobs: checks } });
   const env = { TARGET: expression("inputs.target") };
   const jobs = {

@@ -1,6 +1,6 @@
 import { useMemo, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import { isFromArchive } from "#api/archive/api.ts";
+import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -186,15 +186,21 @@ function RunDetails({
       {isWholeRun && <Outputs of={run.status?.outputs} />}
       {!isWholeRun && <Activity title="Moves" entries={movesOf(job.status).reverse()} />}
       <FailedStepArtifacts namespace={namespace} steps={finishedSteps(isWholeRun ? jobs : [job])} limit={limit} />
-      <Artifacts
-        resource="workflowruns"
-        namespace={namespace}
-        name={name}
-        holder={run}
-        artifacts={Object.entries(run.status?.jobs ?? {}).flatMap(([id, { artifacts = {} }]) =>
-          Object.entries(artifacts).map(([artifact, ref]) => [`${id}/${artifact}`, ref] as const),
-        )}
-      />
+      <Artifacts resource="workflowruns" namespace={namespace} name={name} holder={run} artifacts={artifactsOf(run)} />
+      {jobs.map(
+        ({ path, label, called }) =>
+          called && (
+            <Artifacts
+              key={path}
+              title={`Artifacts of ${label} (Workflow ${planKey(called)})`}
+              resource="workflowruns"
+              namespace={namespace}
+              name={lookupName(called)}
+              holder={called}
+              artifacts={artifactsOf(called)}
+            />
+          ),
+      )}
       <DetailTabs
         resource="workflowruns"
         namespace={namespace}
@@ -223,6 +229,11 @@ function selectedJob(
   if (path !== undefined) return allJobs.find((job) => job.path === path) ?? allJobs.find(isSkippedCaller);
   return allJobs.length === 1 && view !== "overview" ? allJobs[0] : undefined;
 }
+
+const artifactsOf = ({ status }: WorkflowRun) =>
+  Object.entries(status?.jobs ?? {}).flatMap(([id, { artifacts = {} }]) =>
+    Object.entries(artifacts).map(([artifact, ref]) => [`${id}/${artifact}`, ref] as const),
+  );
 
 const finishedSteps = (jobs: readonly JobNode[]): FinishedStep[] =>
   jobs.flatMap((job) =>

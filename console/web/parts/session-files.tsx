@@ -73,6 +73,15 @@ function Directory({
       return <a href={withQuery(url, { files: childPath(listing.path, file.name) })}>{file.name}/</a>;
     }
 
+    if (file.kind === "File" && file.validName !== false) {
+      const href = withQuery(pathTo("files", namespace, name), { path: childPath(listing.path, file.name) });
+      return (
+        <a href={href} download title={`Download ${file.name}`}>
+          {file.name}
+        </a>
+      );
+    }
+
     return <span title={file.name}>{file.target === undefined ? file.name : `${file.name} → ${file.target}`}</span>;
   };
 

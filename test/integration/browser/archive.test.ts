@@ -26,13 +26,16 @@ test("runs that have left the cluster keep their links, and appear in searches a
 
   await runRelease(cluster, "nightly", "staging");
   await leaveCluster(cluster, "nightly");
-  await visit("workflowruns?q=release&phase=Failed&from=2020-01-01&input=target%3Dproduction");
+  await visit("workflowruns?q=ELEAS&phase=Failed&from=2020-01-01&input=target%3Dproduction");
   await shows("1 of 1");
   await visit("workflows/release");
   await page.getByText("1 of 2 succeeded").waitFor();
   await page.getByRole("link", { name: /^nightly: Failed after/ }).click();
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("build/app.txt").click()]);
   expect(await readFile(await download.path(), "utf8")).toBe("built for production\n");
+  const ofCalled = page.getByRole("region", { name: "Artifacts of verify (Workflow checks)" });
+  await ofCalled.getByRole("button", { name: "Preview lint/lint.txt" }).click();
+  await ofCalled.getByText("style is fine").waitFor();
   // A later run has the same name, and its artifact was built for staging.
   await page.getByRole("button", { name: "Preview build/app.txt", exact: true }).click();
   await page.getByRole("region", { name: "Artifacts", exact: true }).getByText("built for production").waitFor();

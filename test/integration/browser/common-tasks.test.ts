@@ -346,7 +346,7 @@ describe("the page of a Run", () => {
       .waitFor();
   });
 
-  test("the files of a session are listed on request, and their names stay text", async () => {
+  test("the files of a session are listed on request and can be downloaded, and their names stay text", async () => {
     const session = await sdk.session("lab");
     await session.writeFile("src/<img src=x onerror=alert(1)>.txt", "hello");
     session.disconnect();
@@ -355,7 +355,9 @@ describe("the page of a Run", () => {
     await page.getByRole("link", { name: "src/" }).click();
     await page.getByRole("row", { name: "<img src=x onerror=alert(1)>.txt 5 B" }).waitFor();
     expect(await focusedText(page)).toBe("../");
-    await page.keyboard.press("Enter");
+    const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("alert(1)>.txt").click()]);
+    expect(await readFile(await download.path(), "utf8")).toBe("hello");
+    await page.getByRole("link", { name: "../" }).press("Enter");
     await page.getByRole("link", { name: "src/" }).waitFor();
     await page.goto(page.url().replace(/\?.*/, "?files=/etc"));
     await page.getByRole("alert").getByText("outside the session").waitFor();
