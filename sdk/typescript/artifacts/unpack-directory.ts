@@ -1,6 +1,6 @@
 /** Adapter: unpacks a directory artifact on this machine. User code wrote the archive, so it is hostile. */
-import { createReadStream } from "node:fs";
-import { mkdir, mkdtemp, open, readdir, rename, rm } from "node:fs/promises";
+import { closeSync, createReadStream, futimesSync, mkdirSync, openSync, writeFileSync } from "node:fs";
+import { mkdir, mkdtemp, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { artifactLimitsFor } from "#stores/artifact-limits.ts";
@@ -66,7 +66,12 @@ async function requireUnused(directory: string): Promise<boolean> {
   );
 }
 
+/**
+ * Writes synchronously, because a trip through the thread pool costs several times as much as a small file. The event
+ * loop still runs between two chunks of the archive.
+ */
 async function unpack(archive: string, directory: string, guard: Guard, signal?: AbortSignal): Promise<void> {
+  let lastDirectory = directory;
   await readTarGz(createReadStream(archive), async (entry, content) => {
     signal?.throwIfAborted();
     // The guard rejects links, so no path can lead out of the new directory.
@@ -75,7 +80,10 @@ async function unpack(archive: string, directory: string, guard: Guard, signal?:
       throw new ArtifactInvalidError(`"${entry.path}" is not a valid path on this machine`);
 
     const path = join(directory, entry.path);
-    await mkdir(entry.type === "Directory" ? path : dirname(path), { recursive: true });
+    const needed = entry.type === "Directory" ? path : dirname(path);
+    if (needed !== lastDirectory) mkdirSync(needed, { recursive: true });
+
+    lastDirectory = needed;
     if (entry.type === "File") await writeEntry(path, entry, content, signal);
   });
 }
@@ -87,11 +95,15 @@ async function writeEntry(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   // An exclusive open fails if the file system treats two names as one, for example because it ignores case.
-  const file = await open(path, "wx", (mode & 0o111) === 0 ? 0o666 : 0o777);
+  const file = openSync(path, "wx", (mode & 0o111) === 0 ? 0o666 : 0o777);
   try {
-    for await (const bytes of content) await file.writeFile(bytes, { signal });
-    if (modifiedAt !== undefined) await file.utimes(new Date(modifiedAt), new Date(modifiedAt));
+    for await (const bytes of content) {
+      signal?.throwIfAborted();
+      writeFileSync(file, bytes);
+    }
+
+    if (modifiedAt !== undefined) futimesSync(file, new Date(modifiedAt), new Date(modifiedAt));
   } finally {
-    await file.close();
+    closeSync(file);
   }
 }
