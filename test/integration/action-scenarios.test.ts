@@ -131,8 +131,9 @@ test("the comment of an approval appears in the description of the run", async (
 });
 
 const flags: readonly (readonly [line: string, spec: Omit<WorkflowActionSpec, "workflowRef">])[] = [
-  ["suspend", { action: "Suspend" }],
+  // On a suspended run, a plain resume approves no gate, so it must come first.
   ["resume", { action: "Resume" }],
+  ["suspend", { action: "Suspend" }],
   [
     "resume --node-field-selector name=a/b --set-output x=1 --set-output y=two",
     { action: "Resume", resume: { nodeFieldSelector: "name=a/b", outputParameters: { x: "1", y: "two" } } },

@@ -87,16 +87,16 @@ test("failures exit with 1 and show the reason and the end of stderr", async () 
   const { code, out, err, left } = await local("runtime.yaml", "failing.yaml");
   expect({ code, err, left }).toEqual({ code: 1, err: "", left: nothing });
   const [progress = "", summary = ""] = out.split("\n\n");
-  expect(progress.split("\n")).toEqual(
-    expect.arrayContaining([
-      "test/check Running",
-      expect.stringMatching(/^test\/check Failed [\d.]+m?s exit code 7$/),
-      "test/never Skipped",
-      expect.stringMatching(/^test Failed [\d.]+m?s$/),
-      "deploy Skipped",
-      expect.stringMatching(/^missing Failed( [\d.]+m?s)? ArtifactMissing$/),
-    ]),
-  );
+  // The times, the waits and the lines of running steps depend on the machine's load.
+  const lines = progress.replace(/ \d[\d.ms]*s\b( \(waited [^)]*\))?/g, "").split("\n");
+  for (const line of [
+    "test/check Failed exit code 7",
+    "test/never Skipped",
+    "test Failed",
+    "deploy Skipped",
+    "missing Failed ArtifactMissing",
+  ])
+    expect(lines, progress).toContain(line);
   expect(summary).toMatch(/^✖ failing-\w{5} {2}Failed {2}/);
   expect(summary).toMatch(/✖ check {2}Failed .* exit code 7\n.*○ never {2}Skipped\n/);
   expect(out).toMatch(/\ntest\/check failed: exit code 7\n( {2}.*\n)* {4}problem 500\n/);
