@@ -114,11 +114,16 @@ function callsChangedBranch(old: Version, { program, run }: Version, job: JobSpe
   );
 }
 
-/** Follows "Changed files". An unfinished instance runs anyway, so its files do not count for the others. */
+/** An unfinished instance runs anyway, so what it has read does not count for the others. */
+const keepableWork = (result: JobResult): JobResult[] =>
+  (result.instances?.filter((instance) => !isUnfinished(instance)) ?? [result]).filter(
+    ({ phase }) => phase !== "Skipped",
+  );
+
+/** Follows "Changed files". */
 function usesChangedFile(old: Version, { run }: Version, id: string, result: JobResult): boolean {
   const job = required(run.workflow.jobs[id]);
-  const work = result.instances?.filter((instance) => !isUnfinished(instance)) ?? [result];
-  const results = work.filter(({ phase }) => phase !== "Skipped");
+  const results = keepableWork(result);
   if (!getsSource(job) || hasOnlyGates(job) || results.length === 0) return false;
 
   const [before = {}, after = {}] = [old.run, run].map(sourceFilesOf);
@@ -153,6 +158,7 @@ export function changesOf(old: Version, current: Version, id: string, result: Jo
     commit: own.includes("run.commit") && current.run.git.commit !== old.run.git.commit,
     attempt: (reads("run.attempt") || reads("job.attempt")) && attempts.some((attempt) => attempt !== 1),
     "used file": usesChangedFile(old, current, id, result),
+    "unrecorded ConfigMap": readsConfigMap(current, id) && keepableWork(result).some(({ hasTimedOut }) => hasTimedOut),
   };
   return {
     causes: Object.entries(cases).flatMap(([cause, applies]) => (applies ? cause : [])),

@@ -59,6 +59,8 @@ export interface JobResult extends Result {
   readonly hasBatch?: boolean;
   /** The files of the source that the job has opened. Undefined if there is no record. */
   readonly opened?: readonly string[] | undefined;
+  /** Such a job has no record of what it has read. */
+  readonly hasTimedOut?: boolean;
   /** The attempt of the run in which the job got its result. */
   readonly runAttempt?: number;
   /** The number of the run in which an adopted job ran. */

@@ -23,6 +23,8 @@ interface EarlierGate {
   readonly condition: JobSpec["if"];
   /** The later job comes first after the gate, and depends on a job with a condition. */
   readonly mayBeSkipped?: boolean;
+  /** The gate's job fails after either answer. */
+  readonly hidesAnswer?: boolean;
 }
 
 const isQuestion = (step: StepSpec | undefined): boolean => step?.suspend !== undefined && !isPause(step.suspend);
@@ -34,6 +36,18 @@ function endsWithQuestion(program: Program, { uses = "", steps = [] }: JobSpec):
   const called = Object.entries(program.workflows[uses]?.jobs ?? {});
   const isLast = (id: string) => !called.some(([, other]) => needsOf(other).includes(id));
   return isQuestion(steps.at(-1)) || called.some(([id, job]) => isLast(id) && endsWithQuestion(program, job));
+}
+
+/** Whether a gate can ask after a failure, and no later step of its job depends on the answer. */
+function hidesAnswer(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
+  const hides = (gate: StepSpec, index: number) => {
+    const asksAfter = (failure: boolean) => isTrueAfter(statusPartOf(gate.if), failure);
+    const usesAnswer = (later: StepSpec) =>
+      hasStatusFunction(later.if) ? `${later.if}`.includes(`steps.${gate.id}.`) : asksAfter(false);
+    return isQuestion(gate) && asksAfter(true) && !steps.slice(index + 1).some(usesAnswer);
+  };
+  const called = Object.values(program.workflows[uses]?.jobs ?? {});
+  return steps.some(hides) || called.some((job) => hidesAnswer(program, job));
 }
 
 export const workflowsOf = ({ run, workflows }: Program): WorkflowSpec[] => [
@@ -72,6 +86,7 @@ function gatesBeforeJob(program: Program, workflow: WorkflowSpec, id: string): E
       result: `needs.${other}.result`,
       condition: isQuestion(last) && hasStatusFunction(last?.if) ? last?.if : job.if,
       mayBeSkipped: isFirst && hasOptionalJob && endsWithQuestion(program, job),
+      hidesAnswer: hidesAnswer(program, job),
     };
   });
 }
@@ -91,7 +106,8 @@ export function isUnclear({ part, gates }: LaterWork): boolean {
     // A gate's condition can also be true because it mentions an earlier rejection.
     const mentionsFailure = `${gate.condition}`.includes(" || needs.");
     const asksAfter = [false, true].filter(
-      (failure) => mentionsFailure || isTrueAfter(statusPartOf(gate.condition), failure),
+      (failure) =>
+        mentionsFailure || (failure && gate.hidesAnswer) || isTrueAfter(statusPartOf(gate.condition), failure),
     );
     const runsIfApproved = asksAfter.some((failure) => isTrueAfter(condition, failure));
     if (!runsIfApproved || !isTrueAfter(condition, true)) return false;

@@ -96,6 +96,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     workspace,
     artifacts: workspace.artifacts,
     opened: hasTimedOut() ? undefined : workspace.opened,
+    hasTimedOut: hasTimedOut(),
   };
 }
 
