@@ -1829,6 +1829,13 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 16
+                    installations:
+                      description: Hashes of the entries in the artifact store from which the packages came.
+                      type: array
+                      maxItems: 64
+                      items:
+                        type: string
+                        maxLength: 16
                 chunk:
                   description: Items that a chunk of a Batch has finished, and whose results are stored.
                   type: object
@@ -2193,6 +2200,13 @@ spec:
                           type: object
                           maxProperties: 64
                           additionalProperties:
+                            type: string
+                            maxLength: 16
+                        installations:
+                          description: Hashes of the entries in the artifact store from which the packages came.
+                          type: array
+                          maxItems: 64
+                          items:
                             type: string
                             maxLength: 16
                 endpoint:

@@ -2044,6 +2044,13 @@ spec:
                             additionalProperties:
                               type: string
                               maxLength: 16
+                          installations:
+                            description: Hashes of the entries in the artifact store from which the packages came.
+                            type: array
+                            maxItems: 64
+                            items:
+                              type: string
+                              maxLength: 16
                       skippedBy:
                         description: Authenticated user who skipped the job with a Skip action. Not set if the user is unknown.
                         type: string

@@ -12,6 +12,9 @@ const maxListBytes = 8000;
 /** The variable of the Run that lists the ConfigMap values to hash, as `NAME/KEY` words. */
 export const configMapKeysVariable = "COMPARE_CONFIG_MAPS";
 
+/** The variable of the Run that lists the hashes of the installations to look for in the store. */
+export const installationsVariable = "COMPARE_INSTALLATIONS";
+
 const Paths = Type.Array(Type.String({ maxLength: 4096 }), { maxItems: maxListedChanges });
 
 /**
@@ -39,13 +42,19 @@ const Hashes = Type.Record(Type.String(), Type.String());
 type Outputs = Readonly<Record<string, string>>;
 
 /** Returns the outputs for these changed paths. A list that does not fit is omitted, because a part would mislead. */
-export function comparisonOutputs(paths: readonly string[], edits: Edits, hashes: Outputs): Record<string, string> {
+export function comparisonOutputs(
+  paths: readonly string[],
+  edits: Edits,
+  hashes: Outputs,
+  installations: readonly string[],
+): Record<string, string> {
   const list = paths.length <= maxListedChanges ? jsonWithin(paths) : undefined;
   const configMaps = Object.keys(hashes).length > 0 && jsonWithin(hashes);
   return {
     count: `${paths.length}`,
     ...(list && { paths: list, edits: JSON.stringify(edits) }),
     ...(configMaps && { configMaps }),
+    ...(installations.length > 0 && { installations: installations.join(" ") }),
   };
 }
 
@@ -57,6 +66,9 @@ export const editsIn = ({ edits }: Outputs = {}): Edits | undefined => parse(Edi
 
 /** Returns the hashes of the ConfigMap values that the Pod could read. */
 export const configMapsIn = ({ configMaps }: Outputs = {}): Outputs | undefined => parse(Hashes, configMaps);
+
+/** Returns the hashes of the installations that the store still has. */
+export const installationsIn = ({ installations }: Outputs = {}): string[] | undefined => installations?.split(" ");
 
 function jsonWithin(value: unknown): string | undefined {
   const text = JSON.stringify(value);

@@ -3,6 +3,7 @@ import { MapOf } from "../schema/kind.ts";
 
 export const maxReadFilesLength = 8192;
 export const maxReadConfigMapKeys = 64;
+export const maxReadInstallations = 64;
 
 export const Reads = Type.Object(
   {
@@ -22,6 +23,12 @@ export const Reads = Type.Object(
       MapOf(Type.String({ maxLength: 16 }), {
         description: "Hashes of the ConfigMap values that were used, by `NAME/KEY`.",
         maxProperties: maxReadConfigMapKeys,
+      }),
+    ),
+    installations: Type.Optional(
+      Type.Array(Type.String({ maxLength: 16 }), {
+        description: "Hashes of the entries in the artifact store from which the packages came.",
+        maxItems: maxReadInstallations,
       }),
     ),
   },

@@ -3,8 +3,9 @@
 import { tryOrUndefined } from "#util/fallback.ts";
 import { sha256 } from "#util/hash.ts";
 import { type IndexSet, unite } from "#util/index-set.ts";
+import { withoutUndefined } from "#util/json.ts";
 import { packIndexes, unpackIndexes } from "../batches/packed-indexes.ts";
-import { maxReadConfigMapKeys, maxReadFilesLength, type Reads } from "../kinds/reads.ts";
+import { maxReadConfigMapKeys, maxReadFilesLength, maxReadInstallations, type Reads } from "../kinds/reads.ts";
 import type { EnvVar } from "../kinds/run.ts";
 
 type Source = Reads["source"];
@@ -17,6 +18,10 @@ export const listingOf = (sortedPaths: readonly string[]): string => shortHash(s
 
 /** @param value undefined if the key does not exist */
 export const configMapHash = (value: string | undefined): string => (value === undefined ? "none" : shortHash(value));
+
+/** @param entry undefined if the installation is not in the store, so that another Pod can get other versions */
+export const installationHash = (entry: string | undefined): string =>
+  entry === undefined ? "unstored" : shortHash(entry);
 
 /** Returns `NAME/KEY` for a variable that reads a ConfigMap. */
 export function configMapKeyOf({ valueFrom }: Pick<EnvVar, "valueFrom">): string | undefined {
@@ -53,7 +58,18 @@ export function uniteConfigMaps(records: readonly ConfigMaps[]): ConfigMaps {
   return hashes.size <= maxReadConfigMapKeys ? Object.fromEntries(hashes) : undefined;
 }
 
+/** A list that is too long counts as an installation that is not in the store. */
+export function uniteInstallations(records: readonly (Reads | undefined)[]): string[] {
+  const hashes = [...new Set(records.flatMap((record) => record?.installations ?? []))];
+  return hashes.length <= maxReadInstallations ? hashes : [installationHash(undefined)];
+}
+
 /** Returns the field for a status, which omits an empty record. */
-export function readsField(source: Source, configMaps: ConfigMaps): { reads?: Reads } {
-  return source || configMaps ? { reads: { ...(source && { source }), ...(configMaps && { configMaps }) } } : {};
+export function readsField(source: Source, configMaps: ConfigMaps, installations: string[]): { reads?: Reads } {
+  const reads = withoutUndefined({
+    source,
+    configMaps,
+    installations: installations.length > 0 ? installations : undefined,
+  });
+  return Object.keys(reads).length > 0 ? { reads } : {};
 }

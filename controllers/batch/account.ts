@@ -4,7 +4,7 @@ import { completionsOf, firstSegmentOf, listedSpec } from "#api/batches/children
 import { type Chunk, hasFinishedItems, type Ledger } from "#api/batches/ledger.ts";
 import { unpackIndexes } from "#api/batches/packed-indexes.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
-import { readsField, uniteConfigMaps, uniteSources } from "#api/runs/reads.ts";
+import { readsField, uniteConfigMaps, uniteInstallations, uniteSources } from "#api/runs/reads.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import type { ChunkFailure } from "#machines/batch/status.ts";
 import { exponentialDelay } from "#util/backoff.ts";
@@ -65,7 +65,8 @@ function addsResults({ indexes }: Chunk, { copied, succeeded, failed }: ChunkRep
 function withReads({ reads: before, ...ledger }: Ledger, { reads }: ChunkReport, hasResults: boolean): Ledger {
   const records = hasResults ? [before, reads] : [reads];
   const source = uniteSources(records.map((record) => record?.source));
-  return { ...ledger, ...readsField(source, uniteConfigMaps(records.map((record) => record?.configMaps))) };
+  const configMaps = uniteConfigMaps(records.map((record) => record?.configMaps));
+  return { ...ledger, ...readsField(source, configMaps, uniteInstallations(records)) };
 }
 
 /** Moves the finished items out of a chunk, and makes the items that it will not start pending again. */

@@ -1,5 +1,5 @@
 /** Real jobs open files, and a run that reuses them repeats exactly the jobs that have opened an edited file. */
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
@@ -135,6 +135,15 @@ test("the files of the installer count only for the jobs that get the packages",
   expect(await repeatedAfter("a")).toEqual(["installed"]);
   expect(await repeatedAfter("b")).toEqual(["plain"]);
   expect(await repeatedAfter(["requirements.txt"])).toEqual(["installed"]);
+
+  await repeatedAfter("", "packages", "--name", "packages-2");
+  expect((await ended("packages-2")).status?.jobs?.installed?.origin?.name).toBe("packages");
+
+  // After an eviction, the same requirements can yield other versions.
+  const claims = join(cluster.directory, "claims");
+  for (const path of await readdir(claims, { recursive: true }))
+    if (/installations-\w+\/.+\.data$/.test(path)) await rm(join(claims, path));
+  expect(await repeatedAfter("", "packages-2")).toEqual(["installed"]);
 });
 
 test("an equal source does not keep a run from comparing its ConfigMap values", { timeout }, async () => {

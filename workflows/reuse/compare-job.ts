@@ -3,10 +3,19 @@
  * implicit job does that on a Pod.
  */
 
-import { changedPathsIn, configMapKeysVariable, configMapsIn, type Edits, editsIn } from "#api/artifacts/comparison.ts";
+import {
+  changedPathsIn,
+  configMapKeysVariable,
+  configMapsIn,
+  type Edits,
+  editsIn,
+  installationsIn,
+  installationsVariable,
+} from "#api/artifacts/comparison.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { compareJobId } from "#api/workflows/reuse.ts";
 import { jsonEqual } from "#util/json.ts";
 import { runtimeName } from "../compile/runtime-name.ts";
@@ -19,7 +28,7 @@ import { receivesSource } from "../source/source.ts";
 import { calledPlans, withCalledJobs } from "../templates/called-plans.ts";
 import { memberOf, runValues } from "../values/values.ts";
 import type { CompiledRun } from "./compiled-run.ts";
-import { configMapKeys } from "./job-reads.ts";
+import { configMapKeys, installationsOf, workOf } from "./job-reads.ts";
 
 /** How the source differs from the source of the reused run. */
 export interface SourceChanges {
@@ -28,6 +37,8 @@ export interface SourceChanges {
   readonly edits?: Edits | undefined;
   /** The hashes of the current ConfigMap values, by `NAME/KEY`. */
   readonly configMaps?: Readonly<Record<string, string>> | undefined;
+  /** The hashes of the earlier run's installations that the store still has. */
+  readonly installations?: readonly string[] | undefined;
   /** Explains why the changed files are not known. Any file may have changed then. */
   readonly unknown?: string;
 }
@@ -66,7 +77,8 @@ export function callSharesSource(id: string, runs: Readonly<Record<"current" | "
 }
 
 /**
- * Returns the Runtime that compares the sources and the ConfigMap values. Returns undefined if that is unnecessary or impossible.
+ * Returns the Runtime that compares the sources, the ConfigMap values and the installations. Returns undefined if that
+ * is unnecessary or impossible.
  *
  * @param readyPods returns the number of ready Pods of a Runtime, or undefined if the Runtime is unknown
  */
@@ -87,7 +99,8 @@ export function comparingRuntime(
   const fetching = mayDiffer ? plan.source?.fetch?.git["runs-on"] : undefined;
   if (fetching !== undefined && withBoth.length === 0) return fetching;
 
-  const candidates = [withBoth, readers, withConfigMaps].find(({ length }) => length > 0) ?? [];
+  const withPackages = jobs.filter(({ id }) => installationsOf(workOf(earlier.run.status?.jobs, id)).length > 0);
+  const candidates = [withBoth, readers, withConfigMaps, withPackages].find(({ length }) => length > 0) ?? [];
   // The Runtime of a job that is kept may have no Pod.
   const selected = candidates.filter(({ id }) => run.spec.onlyJobs?.includes(id));
   const unfinished = candidates.filter(({ id }) => hasWorkLeft(memberOf(earlier.run.status?.jobs, id)));
@@ -113,13 +126,19 @@ function knownRuntimes(job: JobPlan, values: ContextValues): string[] {
   return names.flatMap((name) => (name?.ok ? [name.value] : []));
 }
 
-/** Returns the part of the spec that makes a Run compare two sources, and hash the ConfigMap values of a workflow. */
+/** Returns the hashes of the installations that the jobs of a run have used. */
+export const usedInstallations = ({ status }: WorkflowRun): string[] =>
+  installationsOf(Object.values(status?.jobs ?? {}));
+
+/** Returns the part of the spec that makes a Run compare what the earlier run has used with what the new run gets. */
 export function comparisonSpec(
-  before: ArtifactRef | undefined,
-  after: ArtifactRef | undefined,
+  earlier: CompiledRun,
   plan: WorkflowPlan,
+  after: ArtifactRef | undefined,
 ): Pick<RunSpec, "mode" | "artifactInputs" | "env"> {
+  const before = sourceOf(earlier)?.artifact;
   const keys = [...new Set(plan.jobs.values().flatMap((job) => configMapKeys(plan, job)))].slice(0, maxComparedKeys);
+  const installations = usedInstallations(earlier.run).slice(0, maxComparedKeys);
   const artifactInputs =
     before && after && before.digest !== after.digest
       ? [
@@ -127,10 +146,14 @@ export function comparisonSpec(
           { ref: after, path: "after" },
         ]
       : undefined;
+  const env = [
+    ...(keys.length > 0 || !artifactInputs ? [{ name: configMapKeysVariable, value: keys.join(" ") }] : []),
+    ...(installations.length > 0 ? [{ name: installationsVariable, value: installations.join(" ") }] : []),
+  ];
   return {
     mode: { task: { compareInputs: true } },
     ...(artifactInputs && { artifactInputs }),
-    ...((keys.length > 0 || !artifactInputs) && { env: [{ name: configMapKeysVariable, value: keys.join(" ") }] }),
+    ...(env.length > 0 && { env }),
   };
 }
 
@@ -150,14 +173,14 @@ export function sourceChanges(
   comparison: Comparison | undefined,
 ): SourceChanges {
   const outputs = comparison?.phase === "Succeeded" ? comparison.outputs : undefined;
-  const configMaps = configMapsIn(outputs);
-  if (after === undefined || isSameSource(before, after)) return { files: [], configMaps };
+  const values = { configMaps: configMapsIn(outputs), installations: installationsIn(outputs) };
+  if (after === undefined || isSameSource(before, after)) return { files: [], ...values };
   if (before === undefined || outputs === undefined)
-    return { files: [], configMaps, unknown: "the sources could not be compared" };
+    return { files: [], ...values, unknown: "the sources could not be compared" };
 
   const files = changedPathsIn(outputs);
-  if (files === undefined) return { files: [], configMaps, unknown: "the list of changed files is too long" };
-  return { files, configMaps, edits: editsIn(outputs) };
+  if (files === undefined) return { files: [], ...values, unknown: "the list of changed files is too long" };
+  return { files, ...values, edits: editsIn(outputs) };
 }
 
 /** Adds the job that compares the sources, until the run has its plan. Nothing may repeat the job after that. */

@@ -3,7 +3,7 @@
 import type { Reads } from "#api/kinds/reads.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { configMapKeyOf, readsField, uniteConfigMaps, uniteSources } from "#api/runs/reads.ts";
+import { configMapKeyOf, readsField, uniteConfigMaps, uniteInstallations, uniteSources } from "#api/runs/reads.ts";
 import { gateOf, type JobPlan, stepsOf, type WorkflowPlan } from "../plan.ts";
 import { installOf } from "../source/install.ts";
 import { receivesSource } from "../source/source.ts";
@@ -41,6 +41,11 @@ export function workOf(jobs: Jobs, id: string): JobStatus[] {
   return members.flatMap((member) => (member === undefined || member.phase === "Skipped" ? [] : member));
 }
 
+/** Returns the hashes of the installations that these jobs have used. */
+export const installationsOf = (work: readonly JobStatus[]): string[] => [
+  ...new Set(work.flatMap(({ reads }) => reads?.installations ?? [])),
+];
+
 /** @param runs the Runs of the steps that have started, in order. A Run that was deleted is undefined. */
 export function readsOfSteps(plan: WorkflowPlan, job: JobPlan, runs: readonly (Run | undefined)[]): { reads?: Reads } {
   function configMapsOf(run: Run | undefined): Reads["configMaps"] {
@@ -51,7 +56,8 @@ export function readsOfSteps(plan: WorkflowPlan, job: JobPlan, runs: readonly (R
   const hasConfigMaps = configMapKeys(plan, job).length > 0;
   // The steps share their files, so the record of the last step covers all of them.
   const source = runs.at(-1)?.status?.reads?.source;
-  return readsField(source, hasConfigMaps ? uniteConfigMaps(runs.map(configMapsOf)) : undefined);
+  const installations = uniteInstallations(runs.map((run) => run?.status?.reads));
+  return readsField(source, hasConfigMaps ? uniteConfigMaps(runs.map(configMapsOf)) : undefined, installations);
 }
 
 /** The result has no files if the jobs have different sources. */
@@ -67,5 +73,6 @@ export function readsOfCall(called: WorkflowPlan, jobs: Jobs): { reads?: Reads }
     withConfigMaps.length > 0
       ? uniteConfigMaps(recordsOf(withConfigMaps).map((reads) => reads?.configMaps))
       : undefined,
+    uniteInstallations(recordsOf(all)),
   );
 }

@@ -165,6 +165,15 @@ test.each<[string, JobSpec, string]>([
   expect(plan({ both, before, runtimes })).toMatchObject({ train });
 });
 
+test.each([
+  [["a", "b"], kept],
+  [["a"], "Run: its packages are not in the artifact store, so their versions can change"],
+  [undefined, "Run: its packages are not in the artifact store, so their versions can change"],
+])("if the store has the installations %j, a job that used a and b is planned as %j", (installations, train) => {
+  const results = { train: { ...unrecorded, reads: { installations: ["a", "b"] } } };
+  expect(plan({ results, files: { files: [], installations } })).toMatchObject({ train });
+});
+
 test("a cleanup job that is left out names the jobs before it that run", () => {
   const jobs = { drop: job("true", { needs: "train", if: "always()" }) };
   const selection = {

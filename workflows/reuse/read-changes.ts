@@ -14,7 +14,7 @@ import { installOf } from "../source/install.ts";
 import { calledPlans } from "../templates/called-plans.ts";
 import { headValues, memberOf, runValues } from "../values/values.ts";
 import { callSharesSource } from "./compare-job.ts";
-import { configMapKeys, opensFiles, workOf } from "./job-reads.ts";
+import { configMapKeys, installationsOf, opensFiles, workOf } from "./job-reads.ts";
 import type { Change, RunPair } from "./run-pair.ts";
 
 export function readChanges(job: JobPlan, pair: RunPair): Change[] {
@@ -76,15 +76,18 @@ function configMapChanges(job: JobPlan, work: readonly JobStatus[], { current, s
   });
 }
 
-/** The same dependency files yield the same versions, until the Runtime's installations are reset. */
+/** The same dependency files yield the same versions, until the Runtime's installations are reset or evicted. */
 function packageChanges(job: JobPlan, work: readonly JobStatus[], pair: RunPair): Change[] {
   // A run keeps the versions that its first job has installed.
   const startTimes = [pair.earlier.run.status, ...work].flatMap((status) => parseTime(status?.startTime) ?? []);
   const reset = installingRuntimes(job, work, pair).find((runtime) => wasResetSince(Math.min(...startTimes), runtime));
-  if (reset === undefined) return [];
+  const subject = "its packages";
+  if (reset) return [{ subject, message: `the packages of Runtime ${reset.metadata.name} were refreshed or purged` }];
 
-  const message = `the packages of Runtime ${reset.metadata.name} were refreshed or purged`;
-  return [{ subject: "its packages", message }];
+  const isStored = installationsOf(work).every((hash) => pair.source.installations?.includes(hash));
+  return isStored
+    ? []
+    : [{ subject, message: "its packages are not in the artifact store, so their versions can change" }];
 }
 
 /** A called Workflow can compute the names of its Runtimes, so every Runtime counts for it. */

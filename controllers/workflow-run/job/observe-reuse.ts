@@ -1,7 +1,7 @@
 /** Reports what `spec.reuse` means for the start of a job. */
 
 import { isComparison, isImplicitJob } from "#workflows/plan.ts";
-import { isSameSource, sourceOf } from "#workflows/reuse/compare-job.ts";
+import { isSameSource, sourceOf, usedInstallations } from "#workflows/reuse/compare-job.ts";
 import { configMapKeys } from "#workflows/reuse/job-reads.ts";
 import type { JobContext } from "./context.ts";
 
@@ -14,6 +14,7 @@ export function isReusePending({ reuse, runStop, plan, job, currentSource }: Job
 /** Returns why the job that compares the sources has nothing to do. */
 export function whyNotCompared({ plan, job, earlier, currentSource }: JobContext): string | undefined {
   if (!isComparison(job) || plan.jobs.values().some((other) => configMapKeys(plan, other).length > 0)) return undefined;
+  if (earlier?.compiled && usedInstallations(earlier.compiled.run).length > 0) return undefined;
 
   const before = earlier?.compiled && sourceOf(earlier.compiled);
   return isSameSource(before, currentSource) ? "the source has not changed" : undefined;

@@ -1,4 +1,4 @@
-import { comparisonSpec, sourceOf } from "#workflows/reuse/compare-job.ts";
+import { comparisonSpec } from "#workflows/reuse/compare-job.ts";
 import type { JobContext } from "../job/context.ts";
 import { runsOf } from "../reuse/observe.ts";
 import type { BuiltSpec, StepRunner } from "./runner.ts";
@@ -18,5 +18,5 @@ function runSpec(context: JobContext): BuiltSpec {
     return { ok: false, reason: "SourceFailed", message: "the reused run is not available" };
 
   const after = context.plan.source?.artifact ?? context.gitArtifact;
-  return { ok: true, spec: comparisonSpec(sourceOf(runs.earlier)?.artifact, after, runs.current.plan) };
+  return { ok: true, spec: comparisonSpec(runs.earlier, runs.current.plan, after) };
 }

@@ -42,6 +42,8 @@ export class Attempt {
   configMaps: Reads["configMaps"];
   /** The files of the source from which the program's packages were made. Undefined stands for all files. */
   packageFiles: ReadonlySet<string> | undefined;
+  /** The hashes of the stored installations from which the program's packages came. */
+  readonly installations = new Set<string>();
   /** How long the program had been finished when a restarted agent found it. */
   unattendedMs = 0;
   /** When the outcome was known, in milliseconds since the epoch. It is written together with the result. */

@@ -1,4 +1,5 @@
 /** Gives an attempt a shared installation. The first Run that needs an installation creates or restores it. */
+import { installationHash } from "#api/runs/reads.ts";
 import { InstallCommands } from "./commands.ts";
 import type { InstallContext } from "./context.ts";
 import { InstallTimeoutError } from "./errors.ts";
@@ -34,6 +35,9 @@ export async function obtain(context: InstallContext, request: InstallationReque
   } else if (isFirstUse && !request.staysOnPod) {
     await reuse(context, key, request);
   }
+
+  if (!request.staysOnPod)
+    attempt.installations.add(installationHash((await pools.installations.originOf(key.local))?.entry));
 
   return pools.installations.directoryOf(key.local);
 }

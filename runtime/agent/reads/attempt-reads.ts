@@ -13,6 +13,7 @@ interface ObservedAttempt {
   readonly run: Run;
   readonly configMaps: Reads["configMaps"];
   readonly packageFiles: ReadonlySet<string> | undefined;
+  readonly installations: ReadonlySet<string>;
 }
 
 /** The Runs of a workspace share their files, and therefore their record. */
@@ -41,11 +42,11 @@ export async function configMapsOf(
 
 /** In a workspace, the files include those that earlier Runs and their background processes have opened. */
 export async function readsOf({ sourceReads }: AgentDeps, attempt: ObservedAttempt): Promise<{ reads?: Reads }> {
-  const { run, packageFiles, configMaps } = attempt;
+  const { run, packageFiles, configMaps, installations } = attempt;
   const owner = readsOwner(run);
   // The installer and the project's build read other copies of the source, often for an earlier Run.
   if (run.spec.install !== undefined)
     await (packageFiles === undefined ? sourceReads?.abandon(owner) : sourceReads?.add(owner, packageFiles));
 
-  return readsField(initialInputOf(run.spec) && sourceReads?.recordOf(owner), configMaps);
+  return readsField(initialInputOf(run.spec) && sourceReads?.recordOf(owner), configMaps, [...installations]);
 }

@@ -1,5 +1,6 @@
-import { comparisonOutputs, configMapKeysVariable } from "#api/artifacts/comparison.ts";
-import { configMapHash, listingOf } from "#api/runs/reads.ts";
+import { comparisonOutputs, configMapKeysVariable, installationsVariable } from "#api/artifacts/comparison.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { configMapHash, installationHash, listingOf } from "#api/runs/reads.ts";
 import { isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { compareTrees } from "#runtime/artifacts/changed-paths.ts";
@@ -14,8 +15,8 @@ import type { CreateRunMode } from "../attempts/run-mode.ts";
 const maxLoggedPaths = 1000;
 
 /**
- * Lists the files in which a Run's two artifact inputs differ, and hashes the ConfigMap values that the Run names.
- * It unpacks nothing, and starts no program.
+ * Lists the files in which a Run's two artifact inputs differ, hashes the ConfigMap values that the Run names, and
+ * looks for its installations in the store. It unpacks nothing, and starts no program.
  */
 export const compareInputsMode: CreateRunMode = (context, attempt) => ({
   isResumable: false,
@@ -42,7 +43,8 @@ async function compare(context: AttemptContext, attempt: Attempt, signal: AbortS
     for (const path of paths.slice(0, maxLoggedPaths)) await log.system(`changed: ${JSON.stringify(path)}`);
     await log.system(paths.length === 1 ? "1 file has changed" : `${paths.length} files have changed`);
 
-    const outputs = comparisonOutputs(paths, edits, await hashConfigMaps(context, attempt));
+    const installations = await findInstallations(context, attempt, signal);
+    const outputs = comparisonOutputs(paths, edits, await hashConfigMaps(context, attempt), installations);
     const lines = Object.entries(outputs).map(([name, value]) => `${name}=${value}\n`);
     await files.writeFile(layout.outputs, Buffer.from(lines.join("")));
     return { type: "EXIT", exitCode: 0 };
@@ -58,12 +60,20 @@ async function compare(context: AttemptContext, attempt: Attempt, signal: AbortS
   }
 }
 
+const wordsOf = ({ spec }: Run, variable: string): string[] =>
+  spec.env?.find(({ name }) => name === variable)?.value?.split(" ") ?? [];
+
+async function findInstallations({ pools }: AttemptContext, { run }: Attempt, signal: AbortSignal): Promise<string[]> {
+  const wanted = wordsOf(run, installationsVariable);
+  const entries = wanted.length > 0 ? await pools.storedInstallations?.entries(signal) : undefined;
+  return entries?.map(installationHash).filter((hash) => wanted.includes(hash)) ?? [];
+}
+
 /** Omits the values that the Runtime does not list, so that the other values can still be compared. */
 async function hashConfigMaps({ deps }: AttemptContext, { run }: Attempt): Promise<Record<string, string>> {
   const lookup = new Lookup(deps.references, deps.self.runtime);
-  const words = run.spec.env?.find(({ name }) => name === configMapKeysVariable)?.value?.split(" ") ?? [];
   const hashes = new Map<string, string>();
-  for (const word of words) {
+  for (const word of wordsOf(run, configMapKeysVariable)) {
     const [, name, key] = /^([a-z0-9][a-z0-9.-]*)\/([\w.-]+)$/.exec(word) ?? [];
     if (name === undefined || key === undefined) continue;
 

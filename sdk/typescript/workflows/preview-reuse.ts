@@ -49,7 +49,7 @@ export async function previewReuse(
     const known = await runtimesIn(context);
     const runtimeOf = (wanted: string) => known.find(({ metadata }) => metadata.name === wanted);
     const runtime = comparingRuntime(current, earlier, (each) => readyPodsOf(runtimeOf(each)));
-    const spec = comparisonSpec(before?.artifact, after?.artifact, current.plan);
+    const spec = comparisonSpec(earlier, current.plan, after?.artifact);
     const comparison = runtime === undefined ? undefined : await execute(runtime, spec);
 
     const source = sourceChanges(before, after, comparison?.status);

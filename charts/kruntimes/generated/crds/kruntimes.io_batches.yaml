@@ -1376,6 +1376,13 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 16
+                        installations:
+                          description: Hashes of the entries in the artifact store from which the packages came.
+                          type: array
+                          maxItems: 64
+                          items:
+                            type: string
+                            maxLength: 16
                 conditions:
                   description: Conditions that describe the current state of the object.
                   type: array

@@ -56,6 +56,12 @@ export class StoredInstallations {
     return this.retrying(signal, () => this.#request(signal, () => this.#keeper.findExact(group, stored)));
   }
 
+  /** Returns the IDs of all entries. */
+  async entries(signal: AbortSignal): Promise<string[]> {
+    const objects = await this.retrying(signal, () => this.#request(signal, () => this.#store.entries.list()));
+    return entriesIn(objects).map(({ id }) => id);
+  }
+
   markUsed(match: Match): Promise<void> {
     return this.#keeper.markUsed(match);
   }
