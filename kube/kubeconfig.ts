@@ -106,7 +106,8 @@ function readYaml(file: string, preloaded: Buffer | undefined): unknown {
   try {
     const bytes = preloaded ?? readFileLimitedSync(file);
     const content = decodeText(bytes) ?? bytes.toString();
-    checkYamlLimits(content);
+    // The certificates of many clusters can be larger than any manifest.
+    checkYamlLimits(content, Number.POSITIVE_INFINITY);
     return parse(content, { logLevel: "error", stringKeys: true });
   } catch (cause) {
     const why = errorMessage(cause);

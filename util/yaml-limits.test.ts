@@ -20,10 +20,27 @@ test.each(Object.entries(forms))(
 );
 
 test("stops reading endlessly nested input at the limit", () => {
-  expect(() => checkYamlLimits("[".repeat(5_000_000))).toThrow(expect.objectContaining({ offset: 514 }));
+  expect(() => checkYamlLimits("[".repeat(3_000_000))).toThrow(expect.objectContaining({ offset: 514 }));
 });
 
 test.each(["[", "]", "}"])("rejects endless %j after a value at the first occurrence", (piece) => {
   const error = expect.objectContaining({ offset: 2, message: "unexpected brackets or commas" });
   expect(() => checkYamlLimits(`[]${piece.repeat(3_000_000)}`)).toThrow(error);
+});
+
+const keys = (count: number) => Array.from({ length: count }, (_, index) => `k${index}: v`);
+
+test.each([
+  ["larger than 3 MiB", "a".repeat(4 * 1024 * 1024)],
+  ["1,000 aliases", `[&a 1, ${"*a, ".repeat(1001)}]`],
+  ["250,000 words", "- a\n".repeat(100_000)],
+  ["250,000 words", `a: |\n${" b\n".repeat(300_000)}`],
+  ["5,000 keys", keys(5100).join("\n")],
+  ["5,000 keys", `{${keys(5100).join(", ")}}`],
+])("rejects a file with the message %j", (message, text) => {
+  expect(() => checkYamlLimits(text)).toThrow(message);
+});
+
+test("accepts 5,000 keys, and a longer list", () => {
+  expect(() => checkYamlLimits(`${keys(5000).join("\n")}\n---\n[${"a, ".repeat(6000)}]`)).not.toThrow();
 });

@@ -401,5 +401,5 @@ test.each([
 
 test("a file that would exhaust the memory of the parser is rejected", async () => {
   const { code, out } = await lint({ "long.yaml": "- a\n".repeat(300_000) });
-  expect({ code, out }).toEqual({ code: 2, out: expect.stringContaining("the file has more than a million words") });
+  expect({ code, out }).toEqual({ code: 2, out: expect.stringContaining("the file has more than 250,000 words") });
 });

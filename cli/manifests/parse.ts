@@ -40,25 +40,14 @@ export interface Parsed {
 
 /** Parses the documents of a YAML or JSON file. Skips empty documents. */
 export function parseManifests(file: string, text: string): Parsed {
-  const pasted = pastedProblem(file, text);
-  if (pasted !== undefined) return { documents: [], problems: [pasted] };
+  const unreadable = limitProblem(file, text) ?? pastedProblem(file, text);
+  if (unreadable !== undefined) return { documents: [], problems: [unreadable] };
 
   const lines = new LineCounter();
   const fileLines = text.split(/\r?\n/);
   const documents: ParsedDocument[] = [];
   const problems: Problem[] = [];
-  let read: Document[] = [];
-  try {
-    checkYamlLimits(text);
-    const yamlDocuments = parseAllDocuments(text, { ...(yamlOptions as object), lineCounter: lines });
-    if (!("empty" in yamlDocuments)) read = yamlDocuments as Document[];
-  } catch (error) {
-    if (!(error instanceof YamlLimitError)) throw error;
-
-    const before = text.slice(0, error.offset).split("\n");
-    problems.push({ file, line: before.length, column: (before.at(-1)?.length ?? 0) + 1, message: error.message });
-  }
-
+  const read = parseAllDocuments(text, { ...(yamlOptions as object), lineCounter: lines }) as Document[];
   for (const document of read) {
     const positionAt = (offset: number): Position => position(lines, offset);
     // Later errors in a document are mostly caused by the first. A warning means an unknown tag.
@@ -98,6 +87,18 @@ export function parseManifests(file: string, text: string): Parsed {
   }
 
   return { documents, problems };
+}
+
+function limitProblem(file: string, text: string): Problem | undefined {
+  try {
+    checkYamlLimits(text);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof YamlLimitError)) throw error;
+
+    const before = text.slice(0, error.offset).split("\n");
+    return { file, line: before.length, column: (before.at(-1)?.length ?? 0) + 1, message: error.message };
+  }
 }
 
 const scalarOf = (node: unknown): Scalar | undefined =>

@@ -32,6 +32,15 @@ export function terminalText(text: string, color: boolean): string {
   return `${parts.map((part, index) => (index % 2 === 1 ? part : plain(part))).join("")}\u001b[0m`;
 }
 
+/** A line that was overwritten more often is a progress bar. */
+const maxQuotedReturns = 3;
+
+/** Sanitizes a line that a summary quotes. A carriage return is escaped, because it often comes from a bad value. */
+export function quotedText(text: string): string {
+  const parts = text.trimEnd().split("\r");
+  return plain(parts.length - 1 > maxQuotedReturns ? (parts.at(-1) ?? "") : parts.join("\r"));
+}
+
 function plain(text: string): string {
   return stripVTControlCharacters(text)
     .split("\t")

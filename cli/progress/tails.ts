@@ -1,7 +1,7 @@
 import { hintPrefix } from "#api/logs/advice.ts";
 import type { LogRecord } from "#api/logs/record.ts";
 import { type LogReport, LogScanner } from "#sdk/workflows/log-report.ts";
-import { recordText, terminalText } from "./log-line.ts";
+import { quotedText, recordText } from "./log-line.ts";
 
 /** The number of lines that are kept per attempt, for the failure summary. */
 export const tailLines = 10;
@@ -55,6 +55,6 @@ export function unquoted(tail: readonly string[], message: string): string[] {
   const quoted = message.split("\n").map((line) => line.trim());
   const isNew = (line: string) =>
     line.trim() !== "" && !quoted.some((one) => one === line.trim() || one.endsWith(`: ${line.trim()}`));
-  const lines = tail.filter(isNew).map((line) => `    ${terminalText(line, false)}`);
+  const lines = tail.filter(isNew).map((line) => `    ${quotedText(line)}`);
   return lines.length === 0 ? [] : ["  last lines:", ...lines];
 }

@@ -163,3 +163,12 @@ test("different jobs share an error only if it is exactly the same", async () =>
     "b/test failed: exit code 1: HTTP 404",
   ]);
 });
+
+test("a carriage return in a value erases neither the job nor the error", async () => {
+  const broken = { ...failureOf("load.0", "no region north\r in the list"), matrix: { region: "north\r" } };
+  expect(await explain([broken], {})).toEqual([
+    "load.0/test (region: north\\r) failed: exit code 1: no region north\\r in the list",
+  ]);
+  expect(summary(["2> no region north\r in the list"])).toContain("no region north\\r in the list");
+  expect(summary(["2> 1%\r2%\r3%\r4%\r5%"])).not.toContain("4%");
+});

@@ -2,12 +2,13 @@
 import type { Run } from "#api/kinds/run.ts";
 import { exitOf, remarksOf, withoutAgentPaths } from "#api/logs/exit-message.ts";
 import { adviceFor } from "#api/status/reason-advice.ts";
+import { printable } from "#sdk/text.ts";
 import { notableReason } from "#sdk/workflows/condense-tree.ts";
 import { describeOthers, groupFailures } from "#sdk/workflows/failure-groups.ts";
 import { type Cause, causesOf, type Failure, matrixValues } from "#sdk/workflows/failures.ts";
 import { errorsIn, type LogReport } from "#sdk/workflows/log-report.ts";
 import { messageLines } from "#sdk/workflows/tree.ts";
-import { terminalText } from "../progress/log-line.ts";
+import { quotedText } from "../progress/log-line.ts";
 import { type Tails, unquoted } from "../progress/tails.ts";
 
 /** The output of the failed steps, by the names of their Runs. */
@@ -34,7 +35,7 @@ export async function failureLines(failures: readonly Failure[], details: Failur
 
   const paragraphs = groups.map(async (group, index) => {
     const [example] = group;
-    const others = group.length === 1 ? [] : [terminalText(`  ${describeOthers(group)}`, false)];
+    const others = group.length === 1 ? [] : [printable(`  ${describeOthers(group)}`)];
     const lines = [...workflowFailureLines(example, tails), ...others];
     if (index >= maxDetailedGroups) return lines;
 
@@ -68,13 +69,13 @@ export function workflowFailureLines(failure: Failure, tails: Output): string[] 
   const values = matrixValues(matrix);
   const label = `${[...jobs, ...titles].join("/")}${values && ` (${values})`}`;
   const shownReason = message === "" ? undefined : notableReason(reason);
-  const heading = `${label} failed${shownReason === undefined ? "" : `: ${shownReason}`}`;
+  const heading = printable(`${label} failed${shownReason === undefined ? "" : `: ${shownReason}`}`);
 
   const report = tails.report(runName);
   const tail = hasErrors(report) ? [] : tails.of(runName).map(withoutAgentPaths);
   const lines = linesWithTail(heading, message, causesOf(failure, report), tail);
 
-  const remarks = terminalText(remarksOf(message) ?? "", false);
+  const remarks = quotedText(remarksOf(message) ?? "");
   if (!lines.some((line) => line.includes(remarks))) lines.push(`  ${remarks}`);
   return lines.some((line) => sudoError.test(line)) ? [...lines, sudoAdvice] : lines;
 }
@@ -89,7 +90,7 @@ function linesWithTail(heading: string, message: string, causes: readonly Cause[
     return [...causeLines(heading, message, causes), ...unexplained];
 
   const lastLines = unquoted(tail, "");
-  const isShown = (line: string): boolean => lastLines.some((last) => last.includes(terminalText(line.trim(), false)));
+  const isShown = (line: string): boolean => lastLines.some((last) => last.includes(quotedText(line.trim())));
   const earlier = causes
     .filter(({ text }) => !text.split("\n").every(isShown))
     .map(
@@ -109,13 +110,8 @@ const hasErrors = (report: LogReport | undefined) => report !== undefined && err
 function causeLines(heading: string, message: string, causes: readonly Cause[]): string[] {
   const exit: Cause[] = causes[0]?.label === undefined ? [] : [exitCause(message)];
   return [...exit, ...causes].flatMap(({ text, label }, index) => {
-    // A carriage return in the text would otherwise also remove the label.
-    const visible = text
-      .split("\n")
-      .map((line) => terminalText(line, false))
-      .join("\n");
+    const visible = text.split("\n").map(quotedText).join("\n");
     const [first, ...more] = messageLines(label === undefined ? visible : `${label}: ${visible}`);
-    const lines = [index === 0 ? `${heading}: ${first}` : `  ${first}`, ...more.map((line) => `    ${line}`)];
-    return lines.map((line) => terminalText(line, false));
+    return [index === 0 ? `${heading}: ${first}` : `  ${first}`, ...more.map((line) => `    ${line}`)];
   });
 }

@@ -15,6 +15,9 @@ Reading = Literal["typed", "text", "any"]
 """A scalar is read as in YAML 1.1, as the string that was typed, or as in YAML 1.2."""
 
 TAG = "tag:yaml.org,2002:"
+MAX_BYTES = 3 * 1024 * 1024
+MAX_WRITTEN_NODES = 250_000
+"""PyYAML needs up to a kilobyte of memory for each node."""
 MAX_NODES = 1_000_000
 """Nested aliases could otherwise take exponential time."""
 
@@ -25,9 +28,21 @@ FREE_FIELDS = {"concurrency", "container", "matrix", "on", "services"}
 
 def parse_documents(content: bytes) -> Iterator[Any]:
     """Raises `yaml.YAMLError`, `ValueError` or `RecursionError`."""
+    if len(content) > MAX_BYTES:
+        raise ValueError("the file is larger than 3 MiB; split it into several files")
     reader = _Reader()
-    for node in yaml.compose_all(content, yaml.SafeLoader):
+    for node in yaml.compose_all(content, _LimitedLoader):
         yield reader.value(node, "", "typed")
+
+
+class _LimitedLoader(yaml.SafeLoader):
+    _nodes = 0
+
+    def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
+        self._nodes += 1
+        if self._nodes > MAX_WRITTEN_NODES:
+            raise ValueError(f"the file has more than {MAX_WRITTEN_NODES:,} values; split it into several files")
+        return super().compose_node(parent, index)
 
 
 class _Reader:
