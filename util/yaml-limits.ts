@@ -1,4 +1,4 @@
-import { type CST, Parser } from "yaml";
+import { CST, Parser } from "yaml";
 
 /**
  * The maximum nesting depth of lists and maps. It matches the JSON limit of the local cluster's API server. Real
@@ -41,6 +41,7 @@ const blank: ReadonlySet<string> = new Set(["space", "newline", "comment"]);
 class ShallowParser extends Parser {
   #tokens = 0;
   #aliases = 0;
+  #isString = false;
   #strays = 0;
   #firstStray: number | undefined;
 
@@ -49,7 +50,11 @@ class ShallowParser extends Parser {
     // Each line of a string needs memory too.
     this.#tokens += source.length > 1 ? source.split("\n", maxTokens + 1).length : 1;
     if (this.#tokens > maxTokens) throw new YamlLimitError(offset, tooLong);
+    // The lexer announces each string, so a string that starts with * is not counted.
+    if (source.startsWith("*") && !this.#isString && ++this.#aliases > maxAliases)
+      throw new YamlLimitError(offset, tooManyAliases);
 
+    this.#isString = source === CST.SCALAR;
     for (const token of super.next(source)) {
       if (token.type === "error") this.#noteStray(offset);
 
@@ -57,9 +62,6 @@ class ShallowParser extends Parser {
     }
 
     const top = this.stack.at(-1);
-    const isAlias = top?.type === "alias" && top.offset === offset;
-    if (isAlias && ++this.#aliases > maxAliases) throw new YamlLimitError(offset, tooManyAliases);
-
     const isMap = top?.type === "block-map" || (top?.type === "flow-collection" && top.start.source === "{");
     // The last item may still be empty.
     if (isMap && top.items.length > maxKeys + 1) throw new YamlLimitError(top.offset, tooManyKeys);

@@ -34,9 +34,11 @@ export async function failureLines(failures: readonly Failure[], details: Failur
   const groups = groupFailures(failures, ({ log }) => log && tails.report(log.runName));
 
   const paragraphs = groups.map(async (group, index) => {
-    const [example] = group;
-    const others = group.length === 1 ? [] : [printable(`  ${describeOthers(group)}`)];
-    const lines = [...workflowFailureLines(example, tails), ...others];
+    const { example, others, earlierLine } = group;
+    const lines = workflowFailureLines(example, tails);
+    const earlier = quotedText(earlierLine ?? "");
+    if (!lines.some((line) => line.includes(earlier))) lines.push(`  earlier: ${earlier}`);
+    if (others.length > 0) lines.push(printable(`  ${describeOthers(group)}`));
     if (index >= maxDetailedGroups) return lines;
 
     const items = example.batchName === undefined ? [] : await details.itemLines(example.batchName);

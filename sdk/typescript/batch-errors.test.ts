@@ -21,8 +21,9 @@ test.each([
   ["an item with spaces and symbols", thrown("a (b", "bad name 'a (b'"), thrown("c++", "bad name 'c++'")],
   ["a field of the item", thrown('{"user":"ann"}', "no user ann"), thrown('{"user":"bo"}', "no user bo")],
   ["the item's file name", thrown("in/a b.png", "a b.png is empty"), thrown("in/c.png", "c.png is empty")],
-  ["numbers", thrown("a", "took 1.5s at 0x7f3a"), thrown("b", "took 20s at 0xbeef")],
-  ["paths", thrown("a", "cannot open /tmp/x/y"), thrown("b", "cannot open ./z")],
+  ["a number in the item", thrown('{"n":1}', "line 1: no part1"), thrown('{"n":2}', "line 1: no part2")],
+  ["times and durations", thrown("a", "10:00:01 took 1.5s"), thrown("b", "10:00:07 took 20s")],
+  ["progress", exited("a", { stderr: "read 17 rows\nno key" }), exited("b", { stderr: "read 230 rows\nno key" })],
 ])("messages that differ only in %s form one group", (_, first, second) => {
   expect(summaryOf([first, second]).groups.map(({ count }) => count)).toEqual([2]);
 });
@@ -58,4 +59,24 @@ test("rare causes and unread items are counted, and do not hide a frequent cause
   expect(groups).toHaveLength(20);
   expect(groups[0]).toMatchObject({ message: "out of stock", count: 2 });
   expect(others).toBe(2000 - 21);
+});
+
+const make = "make: *** [Makefile:2: all] Error 1";
+
+test.each([
+  ["psycopg2", thrown("a", "No module named 's3fs'"), thrown("b", "No module named 'psycopg2'")],
+  ["/etc/b", thrown("x", "cannot open /etc/a"), thrown("y", "cannot open /etc/b")],
+  ["503", thrown("0", "HTTP 500"), thrown("3", "HTTP 503")],
+  ["disk full", exited("a", { stderr: `no compiler\n${make}` }), exited("b", { stderr: `disk full\n${make}` })],
+  [
+    "disk full",
+    exited("a", { stdout: "no compiler", stderr: make }),
+    exited("b", { stdout: "disk full", stderr: make }),
+  ],
+  ["Error: b", exited("x", { stdout: "Error: a", stderr: "bye" }), exited("y", { stdout: "Error: b", stderr: "bye" })],
+])("the different cause %s is shown", (cause, first, second) => {
+  expect(summaryOf([first, first, second]).groups).toMatchObject([
+    { count: 2 },
+    { count: 1, message: expect.stringContaining(cause) },
+  ]);
 });

@@ -3,9 +3,10 @@
 import type { ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { findErrors } from "#api/logs/error-finder.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import { resultPages } from "./batches/results.ts";
 import type { ClientContext } from "./context.ts";
-import { patternOf } from "./error-pattern.ts";
+import { distinguishingLine, type InstanceError, instanceError, sameErrorAs } from "./error-pattern.ts";
 import { cut } from "./text.ts";
 
 const maxGroups = 20;
@@ -25,6 +26,8 @@ export interface ErrorExample {
   readonly message: string;
   /** The end of the item's standard error. */
   readonly stderr: string;
+  /** The end of the item's standard output. */
+  readonly stdout: string;
   /** The number of files that the item left, if there are any. */
   readonly files?: number;
 }
@@ -44,19 +47,40 @@ export interface BatchErrors {
   readonly others: number;
 }
 
+/** `make` only reports that a command has failed, and that command may have explained why on standard output. */
+const makeError = /^\S*make(\[\d+\])?: \*\*\* /;
+
 function messageOf({ error, stdout = "", stderr = "" }: ItemResult): string {
   if (error?.reason !== "ExitNonZero") return error?.message ?? "";
 
   // "exit code 1" is not a cause. Standard output usually holds data, so it counts only if it looks like an error.
-  const stream = stderr.trim() === "" ? "stdout" : "stderr";
-  const finder = findErrors(stream, { stdout, stderr }[stream].slice(-maxOutputLength));
-  const cause = stream === "stderr" ? finder.finalMessages[0] : finder.likelyErrors.at(-1);
-  return cause === undefined ? error.message : `${cause.text} (${error.message})`;
+  const [last] = findErrors("stderr", tailOf(stderr)).finalMessages;
+  const output = findErrors("stdout", tailOf(stdout));
+  const printed =
+    output.likelyErrors.at(-1) ?? (makeError.test(last?.text ?? "") ? output.finalMessages[0] : undefined);
+  const causes = [printed, last].flatMap((cause) => cause?.text ?? []);
+  return causes.length === 0 ? error.message : `${causes.join(" … ")} (${error.message})`;
+}
+
+/** A slice would keep the whole output in memory, and a clone does not. */
+const tailOf = (output = ""): string => structuredClone(output.slice(-maxOutputLength));
+const oneLine = (text: string): string => cut(text.replace(/\s+/g, " "), maxMessageLength);
+
+/** A long item is truncated, so it may not be valid JSON. */
+const fieldsOf = (item: string): unknown =>
+  tryOrUndefined(() => JSON.parse(item)) ?? Array.from(item.matchAll(/: *"?([^",{}[\]]+)/g), ([, value]) => value);
+
+interface CountedGroup extends ErrorGroup {
+  count: number;
+  /** The reason, and the exit code if there is one. */
+  readonly scope: string;
+  readonly error: InstanceError;
+  matches(error: InstanceError): boolean;
 }
 
 /** Its memory use does not depend on the number of items. */
 export class ErrorGrouper {
-  readonly #groups = new Map<string, ErrorGroup & { count: number }>();
+  readonly #groups: CountedGroup[] = [];
   #count = 0;
 
   /** Ignores a result that has no error. */
@@ -64,24 +88,34 @@ export class ErrorGrouper {
     if (result.error === undefined) return;
 
     this.#count++;
+    const { index } = result;
     const { reason, item = "", files } = result.error;
-    const fullMessage = messageOf(result).trim();
-    const key = `${reason} ${patternOf(fullMessage, item).slice(0, maxMessageLength)}`;
-    const message = cut(fullMessage.replace(/\s+/g, " "), maxMessageLength);
-    if (!this.#groups.has(key) && this.#groups.size < maxCountedGroups)
-      this.#groups.set(key, { reason, message, count: 0, examples: [] });
+    const [stdout, stderr] = [tailOf(result.stdout), tailOf(result.stderr)];
+    const text = structuredClone(messageOf(result).trim().slice(0, maxOutputLength));
+    const message = oneLine(text);
 
-    const group = this.#groups.get(key);
+    const hasExited = reason === "ExitNonZero";
+    const scope = hasExited ? result.error.message : reason;
+    const error = instanceError(text, hasExited ? stderr : "", { item, fields: fieldsOf(item), index });
+    let group = this.#groups.find((each) => each.scope === scope && each.matches(error));
+    if (group === undefined && this.#groups.length < maxCountedGroups) {
+      group = { reason, message, count: 0, examples: [], scope, error, matches: sameErrorAs(error) };
+      this.#groups.push(group);
+    }
+
     if (group === undefined || ++group.count > maxExamples) return;
 
-    // A slice would keep the whole output in memory, and a clone does not.
-    const stderr = structuredClone(result.stderr?.slice(-maxOutputLength) ?? "");
-    group.examples.push({ index: result.index, item, message, stderr, ...(files && { files: files.length }) });
+    group.examples.push({ index, item, message, stderr, stdout, ...(files && { files: files.length }) });
   }
 
   /** @param failed the number of failed items, if only some of them were added */
   summary(failed = 0): BatchErrors {
-    const groups = [...this.#groups.values()].sort((a, b) => b.count - a.count).slice(0, maxGroups);
+    const largest = this.#groups.toSorted((a, b) => b.count - a.count).slice(0, maxGroups);
+    const errors = largest.map(({ error }) => error);
+    const groups = largest.map(({ reason, message, count, examples, error }) => {
+      const earlier = distinguishingLine(error, errors);
+      return { reason, message: earlier === undefined ? message : `${oneLine(earlier)} … ${message}`, count, examples };
+    });
     return { groups, others: groups.reduce((rest, { count }) => rest - count, Math.max(failed, this.#count)) };
   }
 }

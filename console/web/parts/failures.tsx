@@ -28,7 +28,8 @@ export function Failures({ failures, jobs, reports, itemErrors, links }: Props) 
   return (
     <section class="failures" aria-label="Failures" {...roving}>
       <ul>
-        {groupFailures(failures, ({ log }) => reports(log)?.value).map(([failure, ...others]) => {
+        {groupFailures(failures, ({ log }) => reports(log)?.value).map((group) => {
+          const { example: failure, others, earlierLine } = group;
           const job = jobs.find(({ path }) => path === failure.jobs.join("/"));
           if (job === undefined) return null;
 
@@ -40,6 +41,7 @@ export function Failures({ failures, jobs, reports, itemErrors, links }: Props) 
           const visibleFailures = [
             ...groups.map(({ message, count }) => ({ text: message, line: undefined, label: itemCount(count) })),
             ...visibleCauses,
+            ...(earlierLine === undefined ? [] : [{ text: earlierLine, line: undefined, label: "earlier" }]),
           ];
           return (
             <li key={`${job.path} ${step?.path}`}>
@@ -56,7 +58,7 @@ export function Failures({ failures, jobs, reports, itemErrors, links }: Props) 
                   {index === maxCauses - 1 && hidden > 0 && <span class="where">and {hidden} more in the log</span>}
                 </a>
               ))}
-              {others.length > 0 && <p>{describeOthers([failure, ...others], jobLabel)}</p>}
+              {others.length > 0 && <p>{describeOthers(group, jobLabel)}</p>}
             </li>
           );
         })}

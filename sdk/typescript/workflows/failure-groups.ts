@@ -1,46 +1,86 @@
 /** Groups the failures of a WorkflowRun by cause. krt and the console show the same groups. */
 import { looksLikeError } from "#api/logs/error-finder.ts";
-import { exitOf } from "#api/logs/exit-message.ts";
+import { exitOf, withoutAgentPaths } from "#api/logs/exit-message.ts";
 import { listOf } from "#util/list-of.ts";
-import { patternOf } from "../error-pattern.ts";
+import { distinguishingLine, type InstanceError, instanceError, sameErrorAs } from "../error-pattern.ts";
 import { type Cause, causesOf, type Failure } from "./failures.ts";
 import type { LogReport } from "./log-report.ts";
 
-/** Failures with the same cause. The first failure is the example to show. */
-export type FailureGroup = readonly [Failure, ...Failure[]];
+/** Failures with the same cause. */
+export interface FailureGroup {
+  /** The failure to show. */
+  readonly example: Failure;
+  readonly others: readonly Failure[];
+  /** An earlier line of output, if the example ends like the example of another group. */
+  readonly earlierLine: string | undefined;
+}
 
 const maxNamedFailures = 3;
 
 /**
- * Returns the groups in the order of the failures. The same step in the instances of a matrix is compared like the items
- * of a Batch, which ignores matrix values, and most numbers and paths. Other steps must have exactly the same error.
+ * Returns the groups in the order of the failures. The errors of the same step in the instances of a matrix may differ
+ * in the values of the instances. Other steps must have the same error.
  *
  * @param reportOf returns the report on a failure's log, if the log was read
  */
-export function groupFailures(
-  failures: readonly Failure[],
-  reportOf: (failure: Failure) => LogReport | undefined,
-): FailureGroup[] {
-  const entries = failures.map((failure) => {
-    const report = reportOf(failure);
-    return { failure, statusKey: keyOf(failure, undefined), logKey: report && keyOf(failure, report) };
-  });
+export function groupFailures(failures: readonly Failure[], reportOf: ReportOf): FailureGroup[] {
+  const groups = Map.groupBy(failures, scopeOf)
+    .values()
+    .flatMap((comparable) => splitByError(comparable, () => undefined))
+    .flatMap(({ members }) => splitByLog(members, reportOf))
+    .toArray();
 
-  // A failure whose log was not read joins the first failure with the same status whose log was read.
-  const read = entries.filter(({ logKey }) => logKey !== undefined);
-  const logKeys = new Map(read.toReversed().map(({ statusKey, logKey }) => [statusKey, logKey]));
-  const groups = Map.groupBy(entries, ({ statusKey, logKey }) => logKey ?? logKeys.get(statusKey) ?? statusKey);
+  const errors = groups.map(({ error }) => error);
+  return groups
+    .map(({ members: [example, ...others], error }) => ({
+      example,
+      others,
+      earlierLine: distinguishingLine(error, errors),
+    }))
+    .sort((a, b) => failures.indexOf(a.example) - failures.indexOf(b.example));
+}
 
-  return [...groups.values()].flatMap((members): FailureGroup[] => {
-    const example = members.find(({ logKey }) => logKey !== undefined) ?? members[0];
-    const others = members.filter((member) => member !== example).map(({ failure }) => failure);
-    return example === undefined ? [] : [[example.failure, ...others]];
-  });
+interface Group {
+  readonly members: [Failure, ...Failure[]];
+  readonly error: InstanceError;
+  matches(error: InstanceError): boolean;
+}
+
+type ReportOf = (failure: Failure) => LogReport | undefined;
+
+function splitByError(failures: readonly Failure[], reportOf: ReportOf): Group[] {
+  const groups: Group[] = [];
+  for (const failure of failures) {
+    const error = errorOf(failure, reportOf(failure));
+    const group = groups.find(({ matches }) => matches(error));
+    if (group === undefined) groups.push({ members: [failure], error, matches: sameErrorAs(error) });
+    else group.members.push(failure);
+  }
+
+  return groups;
+}
+
+/** Splits failures that have the same status. */
+function splitByLog(failures: readonly Failure[], reportOf: ReportOf): Group[] {
+  const { read = [], unread = [] } = Object.groupBy(failures, (failure) => (reportOf(failure) ? "read" : "unread"));
+  const groups = splitByError(read, reportOf);
+
+  // If the logs add to the status, the logs that were not read could have other errors.
+  const statusSuffices = read.every((failure) =>
+    decisiveCauses(failure, reportOf(failure)).every(
+      ({ label, text }) => label === "end of stderr" || failure.message.includes(text),
+    ),
+  );
+  const [first] = groups;
+  if (first === undefined || !statusSuffices) return [...groups, ...splitByError(unread, reportOf)];
+
+  first.members.push(...unread);
+  return groups;
 }
 
 /** Moves one failure of each cause to the front, so that a reader of only the first logs finds every cause. */
 export function examplesFirst(failures: readonly Failure[]): Failure[] {
-  const examples = groupFailures(failures, () => undefined).map(([example]) => example);
+  const examples = groupFailures(failures, () => undefined).map(({ example }) => example);
   return [...new Set([...examples, ...failures])];
 }
 
@@ -49,31 +89,36 @@ export function examplesFirst(failures: readonly Failure[]): Failure[] {
  *
  * @param jobLabel returns the name that users see for a path of job IDs
  */
-export function describeOthers([example, ...others]: FailureGroup, jobLabel = (path: string): string => path): string {
+export function describeOthers({ example, others }: FailureGroup, jobLabel = (path: string): string => path): string {
   const nameOf = ({ jobs, titles }: Failure): string =>
     [jobLabel(jobs.join("/")), ...(titles.join() === example.titles.join() ? [] : titles)].join("/");
   return `${others.length} more failed like this: ${listOf(others.map(nameOf), maxNamedFailures)}`;
 }
 
-function keyOf(failure: Failure, report: LogReport | undefined): string {
-  const { jobs, steps, matrix, reason, message, batchName } = failure;
-  const causes = causesOf(failure, report);
-  const endsWithError = looksLikeError(causes[0].text);
-  const text = causes
-    .filter((cause) => !(endsWithError && isProgress(cause)))
-    .map((cause) => cause.text)
-    .join("\n");
+const instanceIndex = /\.(\d+)$/;
+const isInstance = ({ jobs }: Failure): boolean => jobs.some((id) => instanceIndex.test(id));
 
-  const matrixJobs = jobs.map((id) => id.replace(/\.\d+$/, ""));
-  const isInstance = matrixJobs.some((id, index) => id !== jobs[index]);
-  if (!isInstance) return JSON.stringify([reason, batchName, text]);
-
-  const pattern = patternOf(text, JSON.stringify(matrix) ?? "");
-  return JSON.stringify([reason, batchName, matrixJobs, steps, exitOf(message), pattern, text.match(identifier)]);
+/** Only failures with the same scope are compared. */
+function scopeOf(failure: Failure): string {
+  const { jobs, steps, reason, message, batchName } = failure;
+  const step = isInstance(failure) ? [jobs.map((id) => id.replace(instanceIndex, "")), steps] : [];
+  return JSON.stringify([reason, batchName, exitOf(message), step]);
 }
 
-/** The name of a test without its parameters, or an HTTP status. A pattern would take them for paths and numbers. */
-const identifier = /(?<!\S)[^\s[]{1,300}::[\w:]+|(?<=(?:error|status|code|HTTP):? )[45]\d\d\b/gi;
+function errorOf(failure: Failure, report: LogReport | undefined): InstanceError {
+  const { jobs, matrix, message, log } = failure;
+  const text = decisiveCauses(failure, report).map((cause) => cause.text);
+  const exit = exitOf(message);
+  const output = exit === undefined ? "" : withoutAgentPaths(message.slice(`${exit}: `.length));
+  const indexes = jobs.map((id) => instanceIndex.exec(id)?.[1]);
+  return instanceError(text.join("\n"), output, isInstance(failure) ? { matrix, indexes, run: log?.runName } : {});
+}
+
+function decisiveCauses(failure: Failure, report: LogReport | undefined): Cause[] {
+  const causes = causesOf(failure, report);
+  const endsWithError = looksLikeError(causes[0].text);
+  return causes.filter((cause) => !(endsWithError && isProgress(cause)));
+}
 
 /** After an error on standard error, the end of standard output usually shows only how far the program got. */
 const isProgress = ({ label, text }: Cause): boolean => label === "end of stdout" && !looksLikeError(text);

@@ -312,6 +312,18 @@ test("a failed matrix shows each cause once", async () => {
   );
 });
 
+test("errors that differ in a name with a digit, or only before their last line, are all shown", async () => {
+  const n = expression("matrix.n");
+  const run = `[ ${n} = 5 ] && echo 'no module psycopg2' >&2 || echo 'no module s3fs' >&2; echo 'make: *** Error 1' >&2; exit 2`;
+  const strategy = { "fail-fast": false, matrix: { n: [1, 2, 5] } };
+  await finished("two-causes", { shard: { ...job([], { name: "work", run }), strategy } });
+  const page = await open("two-causes");
+  const failures = region(page, "Failures").getByRole("listitem");
+  await failures.filter({ hasText: "psycopg2" }).waitFor();
+  await failures.filter({ hasText: /s3fs.*1 more failed like this/ }).waitFor();
+  expect(await failures.count()).toBe(2);
+});
+
 test("a summary cannot run scripts, load images or add forms", async () => {
   const markdown = `<img src=x onerror=alert(1)><script>alert(1)</script><form><input name=token></form>\n\n[run](javascript:alert(1)) <b onclick=alert(1) style=color:red>safe</b>`;
   await finished("hostile", {
