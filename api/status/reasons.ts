@@ -54,16 +54,16 @@ const failures = {
   ],
   AttemptLost: [
     "The executor, which starts programs in the Pod, restarted during the attempt.",
-    "Set a retryPolicy. To find out why the executor restarted, check the last state of the Pod's runtime container.",
+    "Set retryPolicy on a Run, or retry on a job. To find out why the executor restarted, check the last state of the Pod's runtime container.",
   ],
-  PodDeleted: ["The Pod that was executing the Run was deleted.", "Set a retryPolicy to retry the Run on another Pod."],
+  PodDeleted: ["The Pod that was executing the Run was deleted.", "To continue on another Pod, set retryPolicy on a Run, or retry on a job."],
   PodEvicted: [
     "The Pod that was executing the Run was evicted.",
-    "The message gives the cause. If a volume or the ephemeral storage exceeded its limit, increase that limit or set defaultLimits.disk in the Runtime. Otherwise, set a retryPolicy.",
+    "The message gives the cause. If a volume or the ephemeral storage exceeded its limit, increase that limit or set defaultLimits.disk in the Runtime. Otherwise, set retryPolicy on a Run, or retry on a job.",
   ],
   NodeLost: [
     "The kruntimes agent in the Run's Pod has been unresponsive for too long.",
-    "Check the Pod's node, and set a retryPolicy.",
+    "Check the Pod's node. Set retryPolicy on a Run, or retry on a job.",
   ],
   OutputsInvalid: [
     "The outputs or a step's exported variables are malformed, a line break in a value would add an entry to them, or an output contains the value of a Secret.",
@@ -92,7 +92,7 @@ const failures = {
   ],
   Cancelled: [
     "The Run or Batch was cancelled.",
-    "If this was not intended, create a new Run, or use `krt batch retry`.",
+    "If this was not intended, create a new Run. For a Batch, use `krt batch retry`.",
   ],
   RuntimeDeleted: ["The Run's Runtime was deleted.", "Recreate the Runtime, and then create a new Run."],
 } as const;

@@ -48,7 +48,8 @@ export async function followRun(run: Run, cluster: ClusterContext): Promise<Exit
     }
 
     if (finishedRun.status?.phase !== "Succeeded") {
-      const known = finishedRun.status?.reason === "ExitNonZero" ? undefined : adviceFor(finishedRun.status?.reason);
+      const { reason, message } = finishedRun.status ?? {};
+      const known = reason === "ExitNonZero" ? undefined : adviceFor(reason, { ...finishedRun, kind: "Run" }, message);
       const advice = shellAdvice(finishedRun) ?? known;
       printError(env, new CliError(`Run ${name} ${endOf(finishedRun)}`, advice === undefined ? {} : { advice }));
     }

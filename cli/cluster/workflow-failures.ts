@@ -40,6 +40,7 @@ export async function readFailureLines({ run, used }: RunTree, cluster: ClusterC
   };
 
   const lines = await failureLines(failures, {
+    subject: { ...run, kind: "WorkflowRun" },
     tails,
     itemLines: (batch) => readErrorLines(batch, cluster),
     hints: (failure) => stepHints(run, [failure], hintDeps),

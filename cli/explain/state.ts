@@ -29,8 +29,8 @@ const abnormalWhenTrue = /^(Degraded|Progressing|Suspended|Failed)$/;
 /** Conditions that never indicate a problem, or that only repeat one. */
 const neutral = /^(InUse|Finished|Completed?|Succeeded|Reconciling|Stalled)$/;
 
-function adviceOn(reason: string | undefined, object: KubeObject): string[] {
-  const advice = adviceFor(reason, object);
+function adviceOn(reason: string | undefined, object: KubeObject, message?: string): string[] {
+  const advice = adviceFor(reason, object, message);
   return advice === undefined ? [] : [`  What to do: ${advice}`];
 }
 
@@ -136,7 +136,7 @@ export function statusLines(kind: string, object: ExplainableObject, now: number
     status.phase ??
     (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : phaselessState(kind, conditions));
   const since = conditions.find((condition) => condition.reason === reason)?.lastTransitionTime;
-  const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason, object);
+  const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason, object, message);
   return [
     `${kind} ${metadata.name} is ${state} (${times.flatMap(([label, time]) => (time ? [`${label} ${ago(time)}`] : [])).join(", ")})`,
     ...(reason === undefined
@@ -144,7 +144,7 @@ export function statusLines(kind: string, object: ExplainableObject, now: number
       : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${indented(message)}`, ...advice]),
     ...abnormalConditions.flatMap((condition) => [
       `  ${condition.reason}, first seen ${ago(condition.lastTransitionTime)}: ${indented(condition.message)}`,
-      ...adviceOn(condition.reason, object),
+      ...adviceOn(condition.reason, object, condition.message),
     ]),
     ...(metadata.deletionTimestamp && metadata.finalizers
       ? [`  Deletion is waiting for these finalizers: ${metadata.finalizers.join(", ")}`]

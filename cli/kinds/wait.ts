@@ -77,7 +77,7 @@ function report({ kind, name }: Target, object: ExplainableObject, { env }: Clus
   const { reason, message } =
     (finishes ? undefined : findCondition(object.status?.conditions, "Stalled")) ?? object.status ?? {};
   const cause = [reason, message?.split("\n")[0]].filter(Boolean).join(": ");
-  const advice = adviceFor(reason, object);
+  const advice = adviceFor(reason, { ...object, kind: kind.resource.kind }, message);
   throw new CliError(`${subject} ${finishes ? endOf(object) : `is not ready: ${cause}`}`, {
     exitCode: exitCodes.failed,
     ...(advice === undefined ? {} : { advice }),

@@ -63,19 +63,21 @@ export async function explainFailures(
       return { ...failure, jobs: failure.jobs.with(0, label) };
     });
     return failureLines(failures, {
+      subject: { ...run, kind: "WorkflowRun" },
       tails,
       itemLines: async (batch) => itemErrors.get(batch) ?? [],
       hints: (failure) => stepHints(run, [failure], hintDeps),
     });
   });
 
-  const ofRuns = failureLines(view.runs.flatMap(failuresOfRun), {
+  const ofRuns = view.runs.map((run) => failureLines(failuresOfRun(run), {
+    subject: { ...run, kind: "Run" },
     tails,
     itemLines: async () => [],
     hints: async ({ log }) => {
       const hint = log && hintDeps.loggedHintOf(log.runName);
       return hint === undefined ? [] : [printable(hintPrefix + hint)];
     },
-  });
-  return (await Promise.all([...ofWorkflows, ofRuns])).flat();
+  }));
+  return (await Promise.all([...ofWorkflows, ...ofRuns])).flat();
 }

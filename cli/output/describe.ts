@@ -44,7 +44,7 @@ export const statusFields = ({ status, ...object }: ExplainableObject): Field[] 
   ["Phase", status?.phase],
   ["Reason", status?.reason],
   ["Message", status?.message?.split("\n").map(printable).join("\n")],
-  ["Advice", status?.phase === "Succeeded" ? undefined : adviceFor(status?.reason, object)],
+  ["Advice", status?.phase === "Succeeded" ? undefined : adviceFor(status?.reason, object, status?.message)],
 ];
 
 export const firstLine = (text = ""): string => printable(text.split("\n")[0] ?? "");

@@ -1,6 +1,7 @@
 /** Explains the failures below the tree. Each different error appears once. */
 import type { Run } from "#api/kinds/run.ts";
 import { exitOf, remarksOf, withoutAgentPaths } from "#api/logs/exit-message.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { adviceFor } from "#api/status/reason-advice.ts";
 import { printable } from "#sdk/text.ts";
 import { notableReason } from "#sdk/workflows/condense-tree.ts";
@@ -15,6 +16,8 @@ import { type Tails, unquoted } from "../progress/tails.ts";
 type Output = Pick<Tails, "of" | "report">;
 
 export interface FailureDetails {
+  /** The WorkflowRun or the Run that has failed, with its `kind`. */
+  readonly subject: KubeObject;
   readonly tails: Output;
   /** Returns the errors of a Batch's items as indented lines. */
   itemLines(batchName: string): Promise<string[]>;
@@ -43,7 +46,7 @@ export async function failureLines(failures: readonly Failure[], details: Failur
 
     const items = example.batchName === undefined ? [] : await details.itemLines(example.batchName);
     const hints = await details.hints(example);
-    return [...lines, ...items, ...(hints.length > 0 ? hints : reasonHint(example))];
+    return [...lines, ...items, ...(hints.length > 0 ? hints : reasonHint(example, details.subject))];
   });
 
   const lines = (await Promise.all(paragraphs)).flat();
@@ -60,8 +63,8 @@ export function failuresOfRun({ metadata: { name }, status }: Run): Failure[] {
 }
 
 /** Advice that names a command is left out, because the summary ends with one next command. */
-function reasonHint({ reason, log }: Failure): string[] {
-  const advice = log && adviceFor(notableReason(reason));
+function reasonHint({ reason, message, log }: Failure, subject: KubeObject): string[] {
+  const advice = log && adviceFor(notableReason(reason), subject, message);
   return advice === undefined || advice.includes("krt ") ? [] : [`Hint: ${advice}`];
 }
 

@@ -135,7 +135,7 @@ index = [{url = "${index.url.replace("127.0.0.1", "localhost")}/simple", default
   index.requests.length = 0;
   const second = await run(
     { ...files, "code/own.py": "1" },
-    ["uv run greet", "missing-command"],
+    ["uv run greet", "greeting"],
     { groups: ["old"] },
     1,
   );

@@ -72,7 +72,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
                 created <Ago time={metadata.creationTimestamp} />
               </span>
             </p>
-            <StatusReason of={status} />
+            <StatusReason of={status} subject={{ ...run, kind: "Run" }} />
             {permissions !== undefined && functionName === undefined && (
               <Tools key={metadata.uid} run={run} permissions={permissions} />
             )}

@@ -14,7 +14,7 @@ export function StatusReason({ of: { phase, reason, message } = {}, subject, omi
   if (phase === "Succeeded" || phase === "Bound" || (!reason && !message)) return null;
 
   const isBad = phase === "Failed" || phase === "Timeout" || phase === "Lost";
-  const advice = omitAdvice ? undefined : adviceFor(reason, subject);
+  const advice = omitAdvice ? undefined : adviceFor(reason, subject, message);
   return (
     <div class={`notice${isBad ? " bad" : ""}`}>
       {reason !== undefined && <strong>{reason}</strong>} {message}

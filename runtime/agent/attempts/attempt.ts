@@ -49,7 +49,7 @@ export class Attempt {
   /** When the outcome was known, in milliseconds since the epoch. It is written together with the result. */
   endedAt: number | undefined;
   /** Explains which packages were left out. It is lost when the agent restarts. */
-  missingCommandAdvice: string | undefined;
+  missingCommandAdvice: ((name: string) => string | undefined) | undefined;
   /** Set when the program of a Run with `shared` has ended. */
   sharing: SharingReview | undefined;
   /** After an agent restart, resolves when the log masks the tokens that the program already has. */

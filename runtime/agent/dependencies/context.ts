@@ -39,7 +39,7 @@ export interface Provided {
   readonly env?: Readonly<Record<string, string>>;
   readonly platformEnv?: Readonly<Record<string, string>>;
   /** What to tell the user if the program does not find a command. */
-  readonly missingCommandAdvice?: string | undefined;
+  readonly missingCommandAdvice?: ((name: string) => string | undefined) | undefined;
 }
 
 /** Leaves a copy of packages out of the request's disk limit. */

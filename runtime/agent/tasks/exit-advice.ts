@@ -8,6 +8,7 @@ import { missingGitDataAdvice } from "#runtime/source/missing-git-data.ts";
 import { parseTime } from "#util/time.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { deniedTmpAdvice } from "./denied-tmp.ts";
+import { missingName } from "./missing-name.ts";
 
 const maxNamedPackages = 5;
 
@@ -21,12 +22,17 @@ export async function adviseOnExit(
   if (warning !== undefined) await log.system(warning);
 
   // A script that ignores a denied write to /tmp can exit with 0.
-  const hint = tmpHint(attempt, log) ?? (exitCode === 0 ? undefined : await gitHint(context, attempt, log));
+  const hint = tmpHint(attempt, log) ?? (exitCode === 0 ? undefined : (missingHint(attempt, log) ?? (await gitHint(context, attempt, log))));
   if (hint !== undefined) await log.system(hintPrefix + hint);
 }
 
 function tmpHint({ run }: Attempt, log: RunLog): string | undefined {
   return run.metadata.annotations?.[annotations.denyTmp] === "true" ? deniedTmpAdvice(log.recentOutput()) : undefined;
+}
+
+function missingHint({ missingCommandAdvice }: Attempt, log: RunLog): string | undefined {
+  const name = missingCommandAdvice && missingName(log.stderrTail());
+  return name && missingCommandAdvice?.(name);
 }
 
 async function gitHint({ deps }: AttemptContext, { run, layout }: Attempt, log: RunLog): Promise<string | undefined> {

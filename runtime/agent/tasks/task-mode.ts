@@ -1,9 +1,7 @@
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
-import { hintPrefix } from "#api/logs/advice.ts";
 import { hasNoResults } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
 import { describeReplacedLinks } from "#runtime/artifacts/replaced-links.ts";
-import type { ExecutionExit } from "#runtime/executor-client.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
 import type { AttemptControl, CreateRunMode } from "../attempts/run-mode.ts";
@@ -65,8 +63,6 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
       await log.system(`${end.exit.message}: background processes are stopped when the program exits`);
     }
 
-    if ("exit" in end && attempt.missingCommandAdvice && lacksPackage(end.exit, log.stderrTail()))
-      await log.system(hintPrefix + attempt.missingCommandAdvice);
     if ("exit" in end && end.exit.cause === "exited") await adviseOnExit(context, attempt, end.exit, log);
     if ("exit" in end) attempt.usage = end.exit.usage;
 
@@ -101,7 +97,3 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
     control.send({ type: "FAILED", reason: "AttemptLost", message: error.message });
   }
 }
-
-/** Whether a program has failed because a command or a module was missing. */
-const lacksPackage = ({ exitCode }: ExecutionExit, stderr: string): boolean =>
-  exitCode === 127 || (exitCode !== 0 && /No module named|command not found|Failed to spawn/i.test(stderr));

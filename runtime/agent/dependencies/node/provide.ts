@@ -34,14 +34,15 @@ export async function provideNode(context: InstallContext): Promise<Provided | u
     readOnlyPaths: toolchain.readOnlyPaths,
     writablePaths: copy === undefined ? [] : [copy],
     env: jobVariables(project),
-    missingCommandAdvice: isFunction ? undefined : missingCommandAdvice(plan),
+    missingCommandAdvice: isFunction ? undefined : () => missingCommandAdvice(plan),
   };
 }
 
-const missingCommandAdvice = ({ tool, folder }: NodePlan): string =>
-  tool.kind === "berry"
-    ? "with Plug'n'Play, start the command of a package with \"yarn run\""
-    : `PATH has the commands of the packages in ${inFolder(folder, "package.json")}; start the command of another workspace package with ${tool.command}`;
+function missingCommandAdvice({ tool, folder, root }: NodePlan): string | undefined {
+  if (tool.kind === "berry") return "with Plug'n'Play, start the command of a package with \"yarn run\"";
+  if (folder === root) return undefined;
+  return `PATH has the commands of the packages in ${inFolder(folder, "package.json")}; start the command of another workspace package with ${tool.command}`;
+}
 
 /** A job with its own copy needs no installation, even on another Pod. */
 async function provideToJob(project: NodeProject): Promise<undefined> {

@@ -144,7 +144,17 @@ test("pip gets the requirements of the selected groups and extras, and of those 
   const plan = planOf({ "pyproject.toml": optional }, { install: { groups: ["dev"], extras: ["all"] } });
 
   expect(Object.values(plan.files.written)[0]?.split("\n").slice(2).sort()).toEqual(["d", "p", "t"]);
-  expect(plan.leftOut).toContain("unit-tests (install.groups); plots (install.extras)");
+});
+
+test("the advice for a missing name depends on that name", () => {
+  const pyproject = `${optional}[project.scripts]\ntally = "tally:main"`;
+  const { leftOut } = planOf({ "pyproject.toml": pyproject.replace('["t"]', '["pytest"]'), "requirements.txt": "" });
+
+  expect(leftOut("pytest")).toMatch(/not installed: unit-tests \(install.groups\)\.$/);
+  expect(leftOut("tally")).toContain('"-e ."');
+  expect(leftOut("uv")).toContain("[tool.uv]");
+  expect(leftOut("ffmpeg")).toBeUndefined();
+  expect(planOf({ "pyproject.toml": pyproject }).leftOut("tally")).toBeUndefined();
 });
 
 const poetryGroups = `${project}[tool.poetry.group.lint.dependencies]\nl = "*"\n[tool.poetry.group.docs]\noptional = true`;

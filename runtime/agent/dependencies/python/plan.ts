@@ -27,18 +27,17 @@ import {
   pyprojectIn,
   readToml,
 } from "./pyproject.ts";
+import { missingAdvice } from "./missing-advice.ts";
 import { isPackage, packageName, readRequirements } from "./requirements.ts";
-import { checkSelection, emptyEnvironmentNotice, type Location, leftOutAdvice } from "./target.ts";
+import { checkSelection, emptyEnvironmentNotice, type Location } from "./target.ts";
 import { uvPipInstall } from "./tool-commands.ts";
 import { visibleFiles, wholeSourceNote } from "./visible-files.ts";
 
 export interface Planned extends PythonPlan, RunnerPlan {
   /** What to tell the user if a command is missing, with and without the default groups. */
-  readonly leftOut: string | undefined;
-  readonly leftOutOfDefaults?: string | undefined;
+  readonly leftOut: (name: string) => string | undefined;
+  readonly leftOutOfDefaults?: (name: string) => string | undefined;
 }
-
-const missingUvAdvice = "If the step needs uv, add a [tool.uv] table to pyproject.toml.";
 
 /** Plans an environment without packages, for a source that has no dependency file. */
 export function planEmpty({ project }: PlanRequest): Planned {
@@ -53,7 +52,7 @@ export function planEmpty({ project }: PlanRequest): Planned {
     own,
     pipOptions: [],
     notes: [notice],
-    leftOut: notice,
+    leftOut: () => notice,
   };
 }
 
@@ -76,10 +75,9 @@ export function planPython(request: PlanRequest, { directory, requirements }: Lo
   const mustBuild = hasNewFields && at(pyproject, "build-system") !== undefined && plan.tool?.name !== "poetry";
 
   const { runner, defaultGroups } = planRunner(target, plan, planProject);
-  const mayLackUv = pyproject !== undefined && (runner ?? plan.tool) === undefined;
-  const advice = (selected: readonly string[]) =>
-    [leftOutAdvice({ ...target, groups: selected }), mayLackUv && missingUvAdvice].filter(Boolean).join(" ") ||
-    undefined;
+  const hasUv = (runner ?? plan.tool) !== undefined;
+  const advice = (selected: readonly string[]) => (name: string) =>
+    missingAdvice(name, { ...target, groups: selected }, plan, hasUv);
 
   return {
     ...plan,

@@ -76,9 +76,11 @@ export function emptyEnvironmentNotice(project: Project): string {
   return `${start} ${advice.filter(Boolean).join(" ") || "A step can install packages into it with pip."}`;
 }
 
+const pipfileOf = ({ project, directory }: Target) =>
+  propertiesOf(tryOrUndefined(() => parseToml(project.texts.get(posix.join(directory, "Pipfile")) ?? "")));
+
 function available(target: Target): Record<"groups" | "extras", string[]> {
-  const text = target.project.texts.get(posix.join(target.directory, "Pipfile"));
-  const pipfile = propertiesOf(tryOrUndefined(() => parseToml(text ?? "")));
+  const pipfile = pipfileOf(target);
   const categories = Object.keys(pipfile)
     .filter((name) => !["source", "packages", "requires", "scripts", "pipenv"].includes(name))
     .filter((name) => Object.keys(propertiesOf(at(pipfile, name))).length > 0)
@@ -116,12 +118,20 @@ export function checkSelection(target: Target): void {
   }
 }
 
-/** Returns a sentence about the groups and extras that are not installed, if there are any. */
-export function leftOutAdvice(target: Target): string | undefined {
+/** Returns a sentence about the groups and extras that were not installed, and that list a package like `missing`. */
+export function leftOutAdvice(target: Target, missing: string): string | undefined {
   const names = available(target);
+  const entries = { groups: groupsOf(target.pyproject), extras: extrasOf(target.pyproject) };
+  const pipfile = pipfileOf(target);
+  // A command or a module usually has the name of its package, or a part of that name.
+  function lists(field: "groups" | "extras", name: string): boolean {
+    const listed = entries[field].get(name) ?? at(pipfile, name === "dev" ? "dev-packages" : name) ?? [];
+    return JSON.stringify(listed).toLowerCase().replaceAll("_", "-").includes(packageName(missing));
+  }
+
   const parts = (["groups", "extras"] as const).flatMap((field) => {
     const selected = new Set(target[field].map(packageName));
-    const leftOut = names[field].filter((name) => !selected.has(name));
+    const leftOut = names[field].filter((name) => !selected.has(name) && lists(field, name));
     return leftOut.length > 0 ? [`${show(leftOut)} (install.${field})`] : [];
   });
   return parts.length > 0 ? `These optional dependencies were not installed: ${parts.join("; ")}.` : undefined;

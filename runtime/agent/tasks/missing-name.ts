@@ -1,0 +1,12 @@
+const reports = [
+  /([\w.-]+): (?:command )?not found$/m,
+  /Failed to spawn: `([\w.-]+)`/,
+  /No module named '?(\w+)/,
+  /env: ['‘]([\w.-]+)['’]: No such file/,
+];
+
+/** Returns the command or the Python module that a failed program did not find. */
+export function missingName(stderr: string): string | undefined {
+  const lines = stderr.split("\n").filter((line) => line.length <= 1000);
+  return lines.flatMap((line) => reports.flatMap((report) => report.exec(line)?.[1] ?? [])).at(-1);
+}
