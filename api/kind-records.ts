@@ -352,6 +352,8 @@ const workflowRun = defineKind({
       "Finished jobs out of all jobs. After a failure, successful jobs out of all jobs. Skipped jobs are counted separately.",
     ),
     age,
+    text("Scheduled", ".spec.scheduledTime", "Time for which a schedule or a backfill started the run."),
+    text("Title", ".status.displayName", "Value of the Workflow's `run-name`."),
     wide(text("Message", ".status.message", "Human-readable details about the current state.")),
     wide(text("Waits", ".status.waiting.message", "Which job is waiting, and why.")),
   ],

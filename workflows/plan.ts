@@ -254,6 +254,8 @@ export type GithubPlan = Omit<WorkflowGithub, "workflow"> & { readonly workflow:
 export interface SourcePlan {
   readonly fetch?: FetchWork;
   readonly artifact?: ArtifactRef;
+  /** The Git commit from which the artifact was uploaded. */
+  readonly commit?: string;
   readonly install?: RunInstall;
 }
 

@@ -92,5 +92,7 @@ export const archiveColumns: readonly Omit<Column, "description">[] = [
   { name: "Phase", type: "string", jsonPath: ".status.phase" },
   { name: "Reason", type: "string", jsonPath: ".status.reason" },
   { name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp" },
+  { name: "Scheduled", type: "string", jsonPath: ".spec.scheduledTime" },
+  { name: "Title", type: "string", jsonPath: ".status.displayName" },
   { name: "UID", type: "string", jsonPath: ".metadata.uid" },
 ];

@@ -6,6 +6,12 @@ import { ArtifactRef } from "./artifact-ref.ts";
 import { GitSource } from "./git-source.ts";
 import { WorkflowInstall } from "./workflow-install.ts";
 
+const FolderCommit = Type.String({
+  description:
+    "The Git commit that the folder had when it was uploaded, followed by `-dirty` if it had uncommitted changes. `krt` and the SDKs set this field, which is only for display.",
+  maxLength: 80,
+});
+
 export const WorkflowSource = Type.Object(
   {
     path: Type.Optional(
@@ -18,6 +24,7 @@ export const WorkflowSource = Type.Object(
     ),
     git: Type.Optional(GitSource),
     artifact: Type.Optional(Described(ArtifactRef, "The stored folder, as an artifact of type `Directory`.")),
+    commit: Type.Optional(FolderCommit),
     install: Type.Optional(WorkflowInstall),
   },
   { description: "Files that every job gets in its working directory before its first step." },
@@ -33,6 +40,7 @@ export const RunSources = AtomicList(
   Type.Object({
     workflow: ObjectName("Name of the Workflow that declares the source."),
     artifact: Described(ArtifactRef, "The stored folder."),
+    commit: Type.Optional(FolderCommit),
   }),
   {
     description:

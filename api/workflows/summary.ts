@@ -16,12 +16,16 @@ type Fields = Omit<WorkflowRunStatus, "phase">;
 const wasCancelled = ({ phase, reason = "" }: JobStatus): boolean =>
   phase === "Cancelled" || (phase === "Skipped" && ["Stopped", "Terminated", "TimedOut"].includes(reason));
 
+const isRejectedGate = ({ reason, continued }: StepStatus): boolean => reason === "GateStopped" && !continued;
+
 /** Returns `status.jobResults`, such as `1/4, 3 failed`. A matrix job counts as its instances. */
 function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string | undefined {
   const leafJobs = Object.values(jobs).filter(({ instances }) => instances === undefined);
-  const failed = leafJobs.filter(({ phase, continued }) => phase === "Failed" && !continued).length;
+  const failedJobs = leafJobs.filter(({ phase, continued }) => phase === "Failed" && !continued);
+  const rejected = failedJobs.filter(({ steps = [] }) => steps.some(isRejectedGate)).length;
+  const failed = failedJobs.length - rejected;
   const cancelled = leafJobs.filter(wasCancelled).length;
-  if (failed + cancelled === 0) return undefined;
+  if (failed + rejected + cancelled === 0) return undefined;
 
   const succeeded = leafJobs.filter(
     ({ phase, continued }) => phase === "Succeeded" || (phase === "Failed" && continued),
@@ -29,6 +33,7 @@ function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string | undef
   const counts = [
     `${succeeded.length}/${leafJobs.length}`,
     failed && `${failed} failed`,
+    rejected && `${rejected} rejected`,
     cancelled && `${cancelled} cancelled`,
   ];
   return counts.filter(Boolean).join(", ");

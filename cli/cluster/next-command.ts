@@ -48,6 +48,9 @@ function howToContinue({ run, used }: RunTree, cluster: ClusterContext, actionMe
   const failures = failuresOf(run, used);
   if (failures.length === 0 && !wasInterrupted(status)) return reuseAdvice(run, cluster);
 
+  if (failures.length > 0 && failures.every(({ reason }) => reason === "GateStopped"))
+    return ["To ask for approval again, use:", retry];
+
   // A Retry would fail in the same way.
   if (failures.some(({ reason }) => reason === "EnvironmentNotAllowed")) return [];
 

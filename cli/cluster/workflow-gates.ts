@@ -11,6 +11,7 @@ import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import type { RunTree } from "#sdk/workflows/watch-run.ts";
 import { shellArgument } from "#util/shell-quote.ts";
 import type { ClusterContext } from "./context.ts";
+import { gateId } from "./gate-id.ts";
 
 interface WaitingGate extends Gate {
   /** The calling jobs, the job and the step, such as `deploy/prod/approve`. */
@@ -82,7 +83,7 @@ export async function describeGate(
   // The default of a choice is often "no", so the command leaves every choice to the approver.
   const promptedOutputs = outputs.filter(([, output]) => output.default === undefined || output.options !== undefined);
   // A gate in a called Workflow belongs to the child run, so resuming the parent would not open it.
-  const target = [run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags, "--node-field-selector", selector];
+  const target = [run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags, "--gate", gateId(run, selector)];
   const command = (...words: string[]) => `    ${context.env.invokedAs} workflow ${words.map(shellArgument).join(" ")}`;
   return [
     `${label} is waiting for approval${message && message !== defaultGateMessage ? `: ${message}` : ""}`,

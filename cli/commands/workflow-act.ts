@@ -27,6 +27,7 @@ interface Flags extends ClusterFlags {
   readonly selector?: string;
   readonly all?: true;
   readonly nodeFieldSelector?: string;
+  readonly gate?: string;
   readonly setOutput?: Readonly<Record<string, string>>;
   readonly message?: string;
   readonly restartSuccessful?: true;
@@ -51,7 +52,7 @@ interface Verb {
   readonly action: WorkflowActionVerb;
   readonly summary: string;
   readonly description: string;
-  readonly options: readonly ("nodes" | "gates" | "comment" | "message" | "retry" | "skip")[];
+  readonly options: readonly ("nodes" | "request" | "gates" | "comment" | "message" | "retry" | "skip")[];
   /** Builds the action's parameters from these options. */
   readonly parameters: (flags: Flags) => WorkflowActionParameters | undefined;
   /** Whether --all and --selector include this run. */
@@ -73,8 +74,8 @@ const verbs: Readonly<Record<WorkflowActionVerb, Omit<Verb, "action">>> = {
   Resume: {
     summary: "resume WorkflowRuns or approve their gates",
     description:
-      "Resumes suspended WorkflowRuns, or approves their waiting gates (approval steps). If a suspended run also has waiting gates, choose --keep-gates or --open-gates. With --node-field-selector, only approves the selected gates.",
-    options: ["nodes", "gates", "comment"],
+      "Resumes suspended WorkflowRuns, or approves their waiting gates (approval steps). If a suspended run also has waiting gates, choose --keep-gates or --open-gates. With --gate or --node-field-selector, only approves the selected gates.",
+    options: ["nodes", "request", "gates", "comment"],
     parameters: resumeParameters,
     appliesTo: isUnfinished,
     examples: [
@@ -90,8 +91,8 @@ const verbs: Readonly<Record<WorkflowActionVerb, Omit<Verb, "action">>> = {
   Stop: {
     summary: "stop WorkflowRuns or reject their gates",
     description:
-      "Stops WorkflowRuns. Running steps are cancelled, but cleanup jobs still run. With --node-field-selector, rejects the selected gates (approval steps) instead of stopping the whole run.",
-    options: ["nodes", "message"],
+      "Stops WorkflowRuns. Running steps are cancelled, but cleanup jobs still run. With --gate or --node-field-selector, rejects the selected gates (approval steps) instead of stopping the whole run.",
+    options: ["nodes", "request", "message"],
     parameters: stopParameters,
     appliesTo: isUnfinished,
     examples: [
@@ -150,7 +151,7 @@ Exit codes:
     3  the action was accepted, but was not processed within --timeout
     5  the WorkflowRun was not found, or permission was denied`;
 
-const gateChoice = (flag: string, description: string) => new Option(flag, description).conflicts("nodeFieldSelector");
+const gateChoice = (flag: string, description: string) => new Option(flag, description).conflicts(["nodeFieldSelector", "gate"]);
 
 /** Adds the options that a Retry and a Skip share. */
 function addAttemptOptions(command: Command): void {
@@ -185,6 +186,11 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
           ? "only retry these jobs, e.g. job=deploy"
           : "only act on these gates, e.g. name=deploy/approve",
       );
+    }
+
+    if (verb.options.includes("request")) {
+      const help = "only act on the request for approval with this ID, which `workflow get` shows";
+      command.addOption(new Option("--gate <id>", help).conflicts(["nodeFieldSelector", "all", "selector"]));
     }
 
     if (verb.options.includes("gates")) {
@@ -230,7 +236,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       const format = flags.output === undefined ? undefined : parseFormat(flags.output);
       end(
         await inCluster(flags, env, async (cluster) =>
-          act(verb, await chosen(verb, names, flags, cluster), flags, format, cluster),
+          act(verb, await chosen(verb, names, flags, cluster), await withGate(names, flags, cluster), format, cluster),
         ),
       );
     });
@@ -238,6 +244,16 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
     command.addHelpText("after", codeHelp);
   }
 };
+
+/** Replaces --gate with the selector of that request. */
+async function withGate(names: readonly string[], flags: Flags, cluster: ClusterContext): Promise<Flags> {
+  const [name = "", ...others] = names;
+  if (flags.gate === undefined) return flags;
+  if (others.length > 0) throw new CliError("--gate selects a gate of one WorkflowRun", { advice: "Specify one name." });
+
+  const { selectorOfGate } = await import("../cluster/gate-id.ts");
+  return { ...flags, nodeFieldSelector: await selectorOfGate(name, flags.gate, cluster) };
+}
 
 async function chosen(
   { action, appliesTo }: Verb,
@@ -354,7 +370,7 @@ function skipParameters(flags: Flags): WorkflowActionParameters {
 function resumeParameters(flags: Flags): WorkflowActionParameters | undefined {
   const { nodeFieldSelector, setOutput, message, keepGates } = flags;
   if (setOutput !== undefined && nodeFieldSelector === undefined) {
-    throw new CliError("--set-output requires --node-field-selector", {
+    throw new CliError("--set-output requires --node-field-selector or --gate", {
       advice: "Select the gates whose output you want to set.",
     });
   }

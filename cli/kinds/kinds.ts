@@ -63,6 +63,7 @@ export const kinds: Readonly<Record<keyof typeof kindRecords | "sessions", CliKi
   workflowruns: kindOf(kindRecords.workflowruns, { command: "workflow", describe: workflowRun, logs: workflowRun }),
   workflows: kindOf(kindRecords.workflows, {
     twin: workflowRuns,
+    describe: () => import("./workflow.ts"),
     logs: "Find a run with `krt workflow list --workflow NAME`, and pass its name to `krt workflow logs`.",
   }),
   functions: kindOf(kindRecords.functions, { describe: functionVerbs, logs: functionVerbs, fallback: functionRuns }),

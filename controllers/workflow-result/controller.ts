@@ -6,7 +6,7 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { jsonEqual } from "#util/json.ts";
-import { type Results, resultsOf, withResults } from "./results.ts";
+import { isForPastTime, type Results, resultsOf, withResults } from "./results.ts";
 
 /** The results of a busy Workflow are collected for this long after each write. */
 const writeIntervalMs = 10_000;
@@ -28,11 +28,11 @@ export function createWorkflowResult(deps: ControllerDeps, informers: Informers)
 
   function observe(run: WorkflowRun | undefined): void {
     const results = run?.spec.workflowRef && resultsOf(run);
-    if (results === undefined) return;
+    if (run === undefined || results === undefined) return;
 
-    const key = objectKey(run?.metadata.namespace, run?.spec.workflowRef?.name);
+    const key = objectKey(run.metadata.namespace, run.spec.workflowRef?.name);
     const workflow = informers.workflows.get(key);
-    if (workflow === undefined) return;
+    if (workflow === undefined || isForPastTime(run, workflow.status)) return;
 
     // Earlier runs belong to a deleted Workflow that had the same name.
     observed.set(key, withResults(observed.get(key) ?? {}, results, workflow.metadata.creationTimestamp));

@@ -66,3 +66,8 @@ export function withResults<T extends Results>(known: T, added: Results, since?:
 /** Whether a run has failed, and no run has succeeded since. */
 export const isFailing = ({ lastFailureTime, lastSuccessTime }: Results = {}): boolean =>
   isAfter(lastFailureTime, lastSuccessTime);
+
+/** Whether a backfill started the run for a time other than the latest. Its result says nothing about today's work. */
+export const isForPastTime = ({ metadata, spec }: WorkflowRun, { lastScheduleTime }: WorkflowStatus = {}): boolean =>
+  metadata.labels?.[labels.backfill] !== undefined &&
+  (lastScheduleTime === undefined || isAfter(lastScheduleTime, spec.scheduledTime));

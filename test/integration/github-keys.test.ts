@@ -178,5 +178,5 @@ test.concurrent("gates are answered at the terminal of krt local run, again wher
     ...withInput(JSON.stringify(object)),
     ask: async () => answers.shift(),
   });
-  expect([code, answers, out]).toEqual([1, [], expect.stringMatching(/to = up.*GateStopped/s)]);
+  expect([code, answers, out]).toEqual([1, [], expect.stringMatching(/to = up.*was rejected/s)]);
 });

@@ -39,6 +39,7 @@ const steady = (text: string): string =>
     .replace(/ \(waited \S+\)| {2}waited \S+/g, "")
     .replace(/ (\d+m)?[\d.]+m?s\b/g, " 1s")
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, "TIME")
+    .replace(/--gate \w+/g, "--gate ID")
     .replace(/"\/\S+\/source\/script"/g, '".../script"');
 
 const isLog = (line: string): boolean => /^[^|]+\/\S+ \|/.test(line);

@@ -127,7 +127,7 @@ test("the command that approves a gate does not choose a default answer silently
     await local.cleanUp();
   });
   await local.until("To approve it");
-  const hint = /one of: yes, no \(default: no\)\n.*note.*"none".*\n.*\n +.* (workflow resume .*,startTime=.*)\n/;
+  const hint = /one of: yes, no \(default: no\)\n.*note.*"none".*\n.*\n +.* (workflow resume .* --gate .*)\n/;
   await expect.poll(() => local.out).toMatch(hint);
   const command = hint.exec(local.out)?.[1] ?? "";
   // The temporary cluster stops when the run ends, which can be before a waiting client has read the action's result.

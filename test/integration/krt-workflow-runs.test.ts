@@ -116,7 +116,13 @@ test("get shows the inputs and the approvers that the run has saved, and a comma
   expect(out).toContain("\n  Approvers: user ann, group sre\n");
   const [, reject = ""] = /To reject it, run:\n +krt (.*)\n/.exec(out) ?? [];
   expect((await krt(reject)).code).toBe(0);
-  expect(await krt("workflow watch gated")).toMatchObject({ code: 1, out: expect.stringMatching(/rejected/i) });
+  expect(await krt("workflow watch gated")).toMatchObject({
+    code: 1,
+    out: expect.stringMatching(/ was rejected by .*To ask for approval again/s),
+  });
+  expect(await krt(reject)).toMatchObject({ code: 1, err: expect.stringContaining("no waiting gate") });
+  expect((await krt("workflow list")).out).toContain("1 rejected");
+  expect((await krt("describe workflow/release")).out).toMatch(/\nInputs:\n.*region +string +no +us.*\nJob definitions:\n/s);
 });
 
 test("a step without a name is displayed with its first line, and keeps its generated name", async () => {

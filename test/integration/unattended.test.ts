@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { annotations } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { controllerReference } from "#kube/builtin.ts";
 import { timestamp } from "#util/time.ts";
@@ -98,6 +98,21 @@ describe("a Workflow's timeout and TTL", () => {
 });
 
 describe("the last result", () => {
+  test("a backfill of an old date does not hide a failure", async () => {
+    const plane = await UnattendedPlane.open();
+    await plane.define();
+    await plane.submit("today", { timeout: "1s" });
+    await plane.wait(15);
+    await plane.create(workflowRuns, {
+      metadata: { name: "old", namespace: "default", labels: { [labels.backfill]: "entry" } },
+      spec: { workflowRef: { name: "nightly" }, scheduledTime: "2020-01-01T00:00:00Z" },
+    });
+    await plane.wait(30);
+    expect((await plane.runs()).find(({ metadata }) => metadata.name === "old")?.status?.phase).toBe("Succeeded");
+    expect((await statusOf(plane))?.lastRun?.name).toBe("today");
+    expect(plane.metric("workflow_failing")).toEqual([1]);
+  });
+
   test("a failure is reported until a run succeeds, whatever is stopped, deleted or restarted", async () => {
     const plane = await UnattendedPlane.open();
     await plane.define({ ttlSecondsAfterFinished: 0 });

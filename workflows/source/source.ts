@@ -20,10 +20,13 @@ export function compileSource(spec: WorkflowSpec, specPath: string, errors: Fiel
   if (source === undefined) return undefined;
 
   const at = under(specPath, "source");
-  const { path, artifact, git } = source;
+  const { path, artifact, git, commit } = source;
   const fetch = git && compileFetch(git, spec, specPath, errors);
   if (git !== undefined && (path ?? artifact) !== undefined) {
     errors.push(invalid(at, "the source has both a folder and a Git repository", "Remove one of them."));
+  } else if (git !== undefined && commit !== undefined) {
+    const advice = "To select a commit of the repository, set git.commitSHA.";
+    errors.push(forbidden(under(at, "commit"), "commit describes only an uploaded folder", advice));
   } else if (path !== undefined && artifact !== undefined) {
     errors.push(invalid(at, "the source has both path and artifact", "Remove one of them."));
   } else if (path !== undefined) {
@@ -40,7 +43,7 @@ export function compileSource(spec: WorkflowSpec, specPath: string, errors: Fiel
   }
 
   const install = source.install && compileInstall(source.install, under(at, "install"), errors);
-  return { ...(artifact && { artifact }), ...(fetch && { fetch }), ...(install && { install }) };
+  return { ...(artifact && { artifact }), ...(commit && { commit }), ...(fetch && { fetch }), ...(install && { install }) };
 }
 
 /** A called Workflow gets only the source that it declares. */
@@ -107,7 +110,7 @@ export function checkSourceStore(
 export function storedSources(name: string, plan: WorkflowPlan): RunSources {
   const plans = new Map([[name, plan], ...calledPlans(plan.jobs.values())]);
   return [...plans].flatMap(([workflow, { source }]) =>
-    source?.artifact ? { workflow, artifact: source.artifact } : [],
+    source?.artifact ? { workflow, artifact: source.artifact, ...(source.commit && { commit: source.commit }) } : [],
   );
 }
 

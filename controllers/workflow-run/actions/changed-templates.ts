@@ -70,5 +70,6 @@ function ignoreUnreadable(error: unknown): undefined {
 function executedPart(spec: WorkflowSpec): unknown {
   const { on: _on, true: _alias, ...rest } = withRunNumbers(spec, "", 0);
   const { inputs, outputs, artifactOutputs } = plainTriggers(spec);
-  return { ...rest, inputs, outputs, artifactOutputs: Object.fromEntries(artifactOutputs) };
+  const { commit: _commit, ...source } = spec.source ?? {};
+  return { ...rest, source, inputs, outputs, artifactOutputs: Object.fromEntries(artifactOutputs) };
 }

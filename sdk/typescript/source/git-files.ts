@@ -150,3 +150,22 @@ function git(directory: string, args: readonly string[]): Promise<string> {
     );
   });
 }
+
+/** Returns the commit of a folder, with `-dirty` if the folder differs from it. Returns undefined if Git cannot tell. */
+export async function commitOfFolder(directory: string): Promise<string | undefined> {
+  try {
+    // The second argument fails if the commit does not contain the folder.
+    const [commit] = (await git(directory, ["rev-parse", "HEAD", "HEAD:./"])).split("\n");
+    // A repository can configure any program as a filter, and `git status` would start it.
+    const settings = (await git(directory, ["config", "-z", "--name-only", "--list"])).split("\0");
+    const filters = settings.filter((name) => name.startsWith("filter."));
+    if (filters.some((name) => name.includes("="))) return undefined;
+
+    const options = ["--no-optional-locks", ...filters.flatMap((name) => ["-c", `${name}=`])];
+    const status = ["status", "--porcelain", "--untracked-files=normal", "--ignore-submodules=dirty", "."];
+    return (await git(directory, [...options, ...status])) === "" ? commit : `${commit}-dirty`;
+  } catch (error) {
+    if (error instanceof GitError) return undefined;
+    throw error;
+  }
+}

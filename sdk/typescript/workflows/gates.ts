@@ -41,7 +41,7 @@ export function watchGates(
 }
 
 /** Returns the waiting gates by a unique key. */
-function gatesOf(run: WorkflowRun | undefined): Map<string, Gate> {
+export function gatesOf(run: WorkflowRun | undefined): Map<string, Gate> {
   const gates = new Map<string, Gate>();
   if (run === undefined) return gates;
 

@@ -5,6 +5,7 @@ import { objectKey } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { uploadArtifact } from "#sdk/artifacts/upload-artifact.ts";
+import { commitOfFolder } from "#sdk/source/git-files.ts";
 import {
   describeLeftOut,
   type ReadFolder,
@@ -63,6 +64,7 @@ export class SourcePathError extends SourceFolderError {
 
 interface Folder extends ReadFolder {
   readonly directory: string;
+  readonly commit: string | undefined;
   /** The finished uploads, by namespace and Runtime. */
   readonly uploads: Map<string, ArtifactRef>;
 }
@@ -98,7 +100,8 @@ export async function packSources(documents: readonly SourceDocument[]): Promise
       const key = objectKey(context.namespace, runtime);
       const artifact = folder.uploads.get(key) ?? (await send(folder, runtime, name, context));
       folder.uploads.set(key, artifact);
-      return { ...object, spec: { ...declared.spec, source: { ...declared.settings, artifact } } };
+      const source = { ...declared.settings, artifact, ...(folder.commit && { commit: folder.commit }) };
+      return { ...object, spec: { ...declared.spec, source } };
     },
   };
 }
@@ -109,14 +112,14 @@ const definitionKey = ({ metadata }: Definition): string => objectKey(metadata.n
 function declarationOf({ kind, spec }: Definition) {
   if (kind !== workflows.kind || !isObject(spec) || !isObject(spec.source)) return undefined;
 
-  const { path, ...settings } = spec.source;
+  const { path, commit: _commit, ...settings } = spec.source;
   if (typeof path !== "string" || path === "" || settings.artifact || settings.git) return undefined;
   return { spec, path, settings };
 }
 
 async function pack(directory: string, object: Definition): Promise<Folder> {
   try {
-    return { ...(await readFolder(directory)), directory, uploads: new Map() };
+    return { ...(await readFolder(directory)), directory, commit: await commitOfFolder(directory), uploads: new Map() };
   } catch (cause) {
     throw cause instanceof SourceFolderError ? new SourcePathError(object, cause.message, { cause }) : cause;
   }

@@ -128,3 +128,20 @@ def _git(directory: Path, *args: str) -> bytes:
     # A repository can configure any program as its file system monitor.
     command = ["git", "-C", os.fspath(directory), "-c", "core.fsmonitor=", *args]
     return subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True, check=True).stdout
+
+
+def commit_of_folder(directory: Path) -> str | None:
+    """Returns the commit of a folder, with `-dirty` if the folder differs from it. Returns None if Git cannot tell."""
+    try:
+        # The second argument fails if the commit does not contain the folder.
+        commit = _git(directory, "rev-parse", "HEAD", "HEAD:./").decode().split()[0]
+        # A repository can configure any program as a filter, and `git status` would start it.
+        settings = os.fsdecode(_git(directory, "config", "-z", "--name-only", "--list")).split("\0")
+        filters = [name for name in settings if name.startswith("filter.")]
+        if any("=" in name for name in filters):
+            return None
+        options = ["--no-optional-locks", *(word for name in filters for word in ("-c", f"{name}="))]
+        changes = _git(directory, *options, "status", "--porcelain", "--untracked-files=normal", "--ignore-submodules=dirty", ".")
+    except (OSError, subprocess.CalledProcessError):
+        return None
+    return f"{commit}-dirty" if changes else commit

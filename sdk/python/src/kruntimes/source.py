@@ -48,6 +48,7 @@ class PackedFolder:
     archive: bytes
     files: list[str]
     left_out: list[LeftOut]
+    commit: str | None = None
 
 
 class _SourceFile(NamedTuple):
