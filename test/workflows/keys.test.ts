@@ -11,6 +11,7 @@ import { actionsOf, runsOf } from "./scenario.ts";
 const notGenerated: Readonly<Record<string, readonly string[]>> = {
   "only selects where the definitions come from": ["WorkflowRun.trial.workflows", "WorkflowRun.trial.actions"],
   "only affects what is displayed": [
+    "Workflow.source.commit",
     "Workflow.name",
     "Workflow.run-name",
     "job.name",
@@ -39,7 +40,6 @@ const notGenerated: Readonly<Record<string, readonly string[]>> = {
   ],
   "has no effect until at least a day after the run has ended, which no scenario reaches": ["step.retention-days"],
   "replaces a generated key when a scenario is played": ["Workflow.source.artifact"],
-  "is only for display": ["Workflow.source.commit"],
   "needs a real Git server, which the integration tests have": ["Workflow.source.git.credentialsSecretName"],
   "only matters for a run that a later run has continued, which test/model generates": [
     "WorkflowAction.retry.ignoreContinuation",

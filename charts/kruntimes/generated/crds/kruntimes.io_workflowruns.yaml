@@ -53,6 +53,14 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since the object was created.
+        - name: Scheduled
+          type: string
+          jsonPath: .spec.scheduledTime
+          description: Time for which a schedule or a backfill started the run.
+        - name: Title
+          type: string
+          jsonPath: .status.displayName
+          description: Value of the Workflow's `run-name`.
         - name: Message
           type: string
           jsonPath: .status.message
@@ -1607,6 +1615,10 @@ spec:
                             type: integer
                             format: int64
                             minimum: 1
+                      commit:
+                        description: The Git commit that the folder had when it was uploaded, followed by `-dirty` if it had uncommitted changes. `krt` and the SDKs set this field, which is only for display.
+                        type: string
+                        maxLength: 80
                 snapshotRef:
                   description: Snapshot of the Workflows and Actions that the run uses.
                   type: object

@@ -296,6 +296,10 @@ spec:
                           type: integer
                           format: int64
                           minimum: 1
+                    commit:
+                      description: The Git commit that the folder had when it was uploaded, followed by `-dirty` if it had uncommitted changes. `krt` and the SDKs set this field, which is only for display.
+                      type: string
+                      maxLength: 80
                     install:
                       description: Installs the dependencies of the source's project once, for all jobs that do not set `source`. Jobs that need the same packages wait for one installation. The job's limits on memory and processes also apply to the installer.
                       type: object

@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ from .sync_api import Api
 from .sync_objects import list_at, read_unless
 from .sync_uploads import upload_and_locate, upload_sender
 from .errors import StatusError
+from .git_files import commit_of_folder
 from .requests import resource_path
 from .source import PackedFolder, SourceFolderError, pack_folder, warn_about_left_out
 
@@ -74,7 +76,7 @@ def pack_sources(objects: Sequence[Object], file: str | os.PathLike[str]) -> dic
         if directory is None or directory in folders:
             continue
         try:
-            folders[directory] = pack_folder(directory)
+            folders[directory] = replace(pack_folder(directory), commit=commit_of_folder(Path(directory)))
         except SourceFolderError as error:
             raise SourceFolderError(f"spec.source.path of Workflow {each['metadata'].get('name')}: {error}") from error
     return folders
@@ -98,7 +100,9 @@ def _directory_of(definition: Object, file: str | os.PathLike[str]) -> str | Non
 def _with_artifact(api: Api, namespace: str, runtime: str, workflow: Object, folder: PackedFolder) -> Object:
     send = upload_sender(api, namespace, runtime)
     stored = upload_and_locate(folder.archive, lambda body: send({**body, "purpose": "WorkflowSource"}))
-    source = {key: value for key, value in workflow["spec"]["source"].items() if key != "path"}
+    source = {key: value for key, value in workflow["spec"]["source"].items() if key not in ("path", "commit")}
+    if folder.commit is not None:
+        source["commit"] = folder.commit
     # The name is fixed, so that a checkout in another directory deploys the same Workflow.
     source["artifact"] = {"name": "source", "type": "Directory", **stored}
     return {**workflow, "spec": {**workflow["spec"], "source": source}}
