@@ -152,7 +152,7 @@ test("the advice for a missing name depends on that name", () => {
 
   expect(leftOut("pytest")).toMatch(/not installed: unit-tests \(install.groups\)\.$/);
   expect(leftOut("tally")).toContain('"-e ."');
-  expect(leftOut("uv")).toContain("[tool.uv]");
+  expect(planOf({ "pyproject.toml": project }).leftOut("uv")).toContain("[tool.uv]");
   expect(leftOut("ffmpeg")).toBeUndefined();
   expect(planOf({ "pyproject.toml": pyproject }).leftOut("tally")).toBeUndefined();
 });
