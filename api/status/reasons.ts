@@ -56,7 +56,10 @@ const failures = {
     "The executor, which starts programs in the Pod, restarted during the attempt.",
     "Set retryPolicy on a Run, or retry on a job. To find out why the executor restarted, check the last state of the Pod's runtime container.",
   ],
-  PodDeleted: ["The Pod that was executing the Run was deleted.", "To continue on another Pod, set retryPolicy on a Run, or retry on a job."],
+  PodDeleted: [
+    "The Pod that was executing the Run was deleted.",
+    "To continue on another Pod, set retryPolicy on a Run, or retry on a job.",
+  ],
   PodEvicted: [
     "The Pod that was executing the Run was evicted.",
     "The message gives the cause. If a volume or the ephemeral storage exceeded its limit, increase that limit or set defaultLimits.disk in the Runtime. Otherwise, set retryPolicy on a Run, or retry on a job.",

@@ -16,7 +16,9 @@ export async function selectorOfGate(argument: string, id: string, cluster: Clus
   const { client, namespace, env } = cluster;
   const name = await resolveRunName(argument, cluster);
   const run = await client.of(workflowRuns).get({ name, namespace });
-  const gate = gatesOf(run).values().find(({ selector }) => gateId(run, selector) === id);
+  const gate = gatesOf(run)
+    .values()
+    .find(({ selector }) => gateId(run, selector) === id);
   if (gate !== undefined) return gate.selector;
 
   throw new CliError(`WorkflowRun ${name} has no waiting gate with the ID "${id}"`, {

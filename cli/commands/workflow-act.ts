@@ -151,7 +151,8 @@ Exit codes:
     3  the action was accepted, but was not processed within --timeout
     5  the WorkflowRun was not found, or permission was denied`;
 
-const gateChoice = (flag: string, description: string) => new Option(flag, description).conflicts(["nodeFieldSelector", "gate"]);
+const gateChoice = (flag: string, description: string) =>
+  new Option(flag, description).conflicts(["nodeFieldSelector", "gate"]);
 
 /** Adds the options that a Retry and a Skip share. */
 function addAttemptOptions(command: Command): void {
@@ -249,7 +250,8 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
 async function withGate(names: readonly string[], flags: Flags, cluster: ClusterContext): Promise<Flags> {
   const [name = "", ...others] = names;
   if (flags.gate === undefined) return flags;
-  if (others.length > 0) throw new CliError("--gate selects a gate of one WorkflowRun", { advice: "Specify one name." });
+  if (others.length > 0)
+    throw new CliError("--gate selects a gate of one WorkflowRun", { advice: "Specify one name." });
 
   const { selectorOfGate } = await import("../cluster/gate-id.ts");
   return { ...flags, nodeFieldSelector: await selectorOfGate(name, flags.gate, cluster) };

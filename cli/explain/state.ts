@@ -136,7 +136,8 @@ export function statusLines(kind: string, object: ExplainableObject, now: number
     status.phase ??
     (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : phaselessState(kind, conditions));
   const since = conditions.find((condition) => condition.reason === reason)?.lastTransitionTime;
-  const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason, object, message);
+  const advice =
+    (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason, object, message);
   return [
     `${kind} ${metadata.name} is ${state} (${times.flatMap(([label, time]) => (time ? [`${label} ${ago(time)}`] : [])).join(", ")})`,
     ...(reason === undefined

@@ -37,11 +37,14 @@ function jobLines(spec: WorkflowSpec): string[] {
   const rows = [...ids].map((id) => {
     const { needs = [], steps = [], uses, batch, "runs-on": runtime = "" } = jobs[id] ?? {};
     const names = steps.map(({ name, suspend }) => (suspend === undefined ? name : `${name} (gate)`));
-    const work = uses === undefined ? (batch && "Batch") : `Workflow ${uses}`;
+    const work = uses === undefined ? batch && "Batch" : `Workflow ${uses}`;
     return [id, String(runtime), needs.join(", "), work ?? names.join(", ")];
   });
   return printableTable(["NAME", "RUNS ON", "NEEDS", "STEPS"], rows);
 }
 
 const printableTable = (headers: string[], rows: string[][]): string[] =>
-  table(headers, rows.map((row) => row.map(printable)));
+  table(
+    headers,
+    rows.map((row) => row.map(printable)),
+  );

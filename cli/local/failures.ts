@@ -70,14 +70,16 @@ export async function explainFailures(
     });
   });
 
-  const ofRuns = view.runs.map((run) => failureLines(failuresOfRun(run), {
-    subject: { ...run, kind: "Run" },
-    tails,
-    itemLines: async () => [],
-    hints: async ({ log }) => {
-      const hint = log && hintDeps.loggedHintOf(log.runName);
-      return hint === undefined ? [] : [printable(hintPrefix + hint)];
-    },
-  }));
+  const ofRuns = view.runs.map((run) =>
+    failureLines(failuresOfRun(run), {
+      subject: { ...run, kind: "Run" },
+      tails,
+      itemLines: async () => [],
+      hints: async ({ log }) => {
+        const hint = log && hintDeps.loggedHintOf(log.runName);
+        return hint === undefined ? [] : [printable(hintPrefix + hint)];
+      },
+    }),
+  );
   return (await Promise.all([...ofWorkflows, ...ofRuns])).flat();
 }

@@ -33,7 +33,9 @@ export function waitsOf(
     if (!isWaiting(run) || reason === undefined) continue;
 
     const problem = isInstalling(run.status) ? undefined : problemOf(byName.get(keyOf(run, run.spec.runtime)));
-    const advice = reportsPodProblem(message) ? undefined : (problem ?? adviceFor(reason, { ...run, kind: "Run" }, message));
+    const advice = reportsPodProblem(message)
+      ? undefined
+      : (problem ?? adviceFor(reason, { ...run, kind: "Run" }, message));
     const sentences = [message, advice].filter((one) => one !== undefined && one !== "");
     waits.push({ label: labelOf(run, hasMultiple, used), reason, text: sentences.join(". ") });
   }

@@ -90,7 +90,12 @@ function explain(failures: readonly Failure[], logs: Record<string, string[]>): 
   const tails = new Tails();
   for (const [run, lines] of Object.entries(logs))
     for (const message of lines) tails.take({ run, attempt: 1, seq: 1, time: "", stream: "stderr", message });
-  return failureLines(failures, { subject: { ...aRun("a", { phase: "Failed" }), kind: "Run" }, tails, itemLines: async () => [], hints: async () => [] });
+  return failureLines(failures, {
+    subject: { ...aRun("a", { phase: "Failed" }), kind: "Run" },
+    tails,
+    itemLines: async () => [],
+    hints: async () => [],
+  });
 }
 
 const script = "/workspace/.kruntimes/runs/10eb1f2c-b4cc-4d71-b8a2-b9066207dd3c/1/source/script";

@@ -74,7 +74,8 @@ export function workflowFailureLines(failure: Failure, tails: Output): string[] 
   const values = matrixValues(matrix);
   const label = `${[...jobs, ...titles].join("/")}${values && ` (${values})`}`;
   // A person's decision is not an error.
-  if (reason === "GateStopped") return [printable(`${label} was ${message.replace(/^(?!rejected by )/, "rejected: ")}`)];
+  if (reason === "GateStopped")
+    return [printable(`${label} was ${message.replace(/^(?!rejected by )/, "rejected: ")}`)];
 
   const shownReason = message === "" ? undefined : notableReason(reason);
   const heading = printable(`${label} failed${shownReason === undefined ? "" : `: ${shownReason}`}`);

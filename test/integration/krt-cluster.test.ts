@@ -557,7 +557,9 @@ test("the WorkflowRun list shows which gate each run waits at, and what it lacks
   await cluster.until(workflowRuns, "at-gate", ({ status }) => status?.jobs?.a?.phase === "Suspended");
   await cluster.until(workflowRuns, "lacking", ({ status }) => status?.conditions !== undefined);
   const { out } = await krt("workflow", "list", "-o", "wide");
-  expect(out).toMatch(/^NAME +WORKFLOW +PHASE +REASON +GATE +WAITING +PROGRESS +AGE +SCHEDULED +TITLE +MESSAGE +WAITS$/m);
+  expect(out).toMatch(
+    /^NAME +WORKFLOW +PHASE +REASON +GATE +WAITING +PROGRESS +AGE +SCHEDULED +TITLE +MESSAGE +WAITS$/m,
+  );
   expect(out).toMatch(/^at-gate +Waiting +ask +0\/1 +\S+ *$/m);
   expect(out).toMatch(
     /^lacking +Stuck +RuntimeNotFound +0\/1 .*job a is waiting for a workspace: there is no Runtime nowhere$/m,

@@ -122,7 +122,9 @@ test("get shows the inputs and the approvers that the run has saved, and a comma
   });
   expect(await krt(reject)).toMatchObject({ code: 1, err: expect.stringContaining("no waiting gate") });
   expect((await krt("workflow list")).out).toContain("1 rejected");
-  expect((await krt("describe workflow/release")).out).toMatch(/\nInputs:\n.*region +string +no +us.*\nJob definitions:\n/s);
+  expect((await krt("describe workflow/release")).out).toMatch(
+    /\nInputs:\n.*region +string +no +us.*\nJob definitions:\n/s,
+  );
 });
 
 test("a step without a name is displayed with its first line, and keeps its generated name", async () => {

@@ -133,12 +133,7 @@ index = [{url = "${index.url.replace("127.0.0.1", "localhost")}/simple", default
   expect(first).toContain("greeting 1.0.0");
 
   index.requests.length = 0;
-  const second = await run(
-    { ...files, "code/own.py": "1" },
-    ["uv run greet", "greeting"],
-    { groups: ["old"] },
-    1,
-  );
+  const second = await run({ ...files, "code/own.py": "1" }, ["uv run greet", "greeting"], { groups: ["old"] }, 1);
   expect(second).toContain("not installed: dev (install.groups)");
   expect(index.requests).toEqual([]);
 }, 120_000);

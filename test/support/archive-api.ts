@@ -29,7 +29,9 @@ export async function checkArchiveApi(kubectl: Kubectl, archive: Archive, namesp
   const run = (verb: string, ...args: string[]) => kubectl([verb, "archivedworkflowruns", "-n", namespace, ...args]);
   const uids = async (...args: string[]) => (await run("get", ...args)).match(/[0-9a-f-]{36}$/gm);
 
-  expect(await run("get", "first")).toMatch(/^NAME +WORKFLOW +PHASE +REASON +AGE +SCHEDULED +TITLE +UID\nfirst +build +Failed/);
+  expect(await run("get", "first")).toMatch(
+    /^NAME +WORKFLOW +PHASE +REASON +AGE +SCHEDULED +TITLE +UID\nfirst +build +Failed/,
+  );
   expect(await uids("-A", "--chunk-size=1")).toEqual([newer, older, first]);
   expect(await uids("--sort-by=.status.completionTime")).toEqual([first, older, newer]);
   expect(await uids("twin", older)).toEqual([newer, older]);

@@ -43,7 +43,12 @@ export function compileSource(spec: WorkflowSpec, specPath: string, errors: Fiel
   }
 
   const install = source.install && compileInstall(source.install, under(at, "install"), errors);
-  return { ...(artifact && { artifact }), ...(commit && { commit }), ...(fetch && { fetch }), ...(install && { install }) };
+  return {
+    ...(artifact && { artifact }),
+    ...(commit && { commit }),
+    ...(fetch && { fetch }),
+    ...(install && { install }),
+  };
 }
 
 /** A called Workflow gets only the source that it declares. */

@@ -22,7 +22,9 @@ export async function adviseOnExit(
   if (warning !== undefined) await log.system(warning);
 
   // A script that ignores a denied write to /tmp can exit with 0.
-  const hint = tmpHint(attempt, log) ?? (exitCode === 0 ? undefined : (missingHint(attempt, log) ?? (await gitHint(context, attempt, log))));
+  const hint =
+    tmpHint(attempt, log) ??
+    (exitCode === 0 ? undefined : (missingHint(attempt, log) ?? (await gitHint(context, attempt, log))));
   if (hint !== undefined) await log.system(hintPrefix + hint);
 }
 

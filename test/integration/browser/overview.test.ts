@@ -62,7 +62,7 @@ async function open(path: string, options?: Parameters<ConsoleFixture["open"]>[1
 test("the list shows failed jobs, stuck runs, nested gates and called workflows", async () => {
   const page = await open("workflowruns");
   const row = (name: string) => page.getByRole("row").filter({ has: page.getByRole("link", { name, exact: true }) });
-  await row("denied").getByText("1/4, 3 failed").waitFor();
+  await row("denied").getByText("1/4, 3 rejected").waitFor();
   await row("release").getByText("Gate: Deploy?").waitFor();
   await page.getByText("called by release").waitFor();
   await row("lost")
@@ -80,7 +80,7 @@ test("the list of Runs shows why a Run cannot start", async () => {
 
 test("a rejected gate names the user", async () => {
   const page = await open("workflowruns/denied/a/ask");
-  await page.getByText("1/4 jobs, 3 failed").waitFor();
+  await page.getByText("1/4 jobs, 3 rejected").waitFor();
   for (const name of ["Failures", "Job a"])
     await page.getByRole("region", { name }).getByText("rejected by krt-local: <i>not</i> today").first().waitFor();
 });

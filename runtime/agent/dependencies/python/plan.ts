@@ -6,6 +6,7 @@ import { textOf } from "../project.ts";
 import { pipUsesOnly } from "./indexes.ts";
 import { localEntries, lockedVersions } from "./lock.ts";
 import { type Manager, managerOf } from "./managers.ts";
+import { missingAdvice } from "./missing-advice.ts";
 import { changedSinceLock, missingFromLock } from "./outdated-lock.ts";
 import { checkToolKnowsIndexes, readPipConfig } from "./pip-config.ts";
 import {
@@ -27,7 +28,6 @@ import {
   pyprojectIn,
   readToml,
 } from "./pyproject.ts";
-import { missingAdvice } from "./missing-advice.ts";
 import { isPackage, packageName, readRequirements } from "./requirements.ts";
 import { checkSelection, emptyEnvironmentNotice, type Location } from "./target.ts";
 import { uvPipInstall } from "./tool-commands.ts";
