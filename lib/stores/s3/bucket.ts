@@ -7,6 +7,7 @@ import {
   HeadObjectCommand,
   ListMultipartUploadsCommand,
   ListObjectsV2Command,
+  PutObjectCommand,
   type S3Client,
 } from "@aws-sdk/client-s3";
 import { prefixOf } from "#api/artifacts/store-location.ts";
@@ -15,7 +16,7 @@ import type { MeasuredStream } from "../measure.ts";
 import type { PutOptions } from "../port.ts";
 import { type ClientOptions, createS3Client } from "./client.ts";
 import type { BucketSpec } from "./descriptor.ts";
-import { isMissing, storeError } from "./failures.ts";
+import { httpCodeOf, isMissing, storeError } from "./failures.ts";
 import { isUnsupported, OptionalFeature } from "./optional-feature.ts";
 import { upload } from "./upload.ts";
 
@@ -69,6 +70,22 @@ export class Bucket {
       partChecksums: this.#partChecksums,
     };
     return upload(deps, this.prefix + path, source, limits);
+  }
+
+  /**
+   * Asks the server to store a small object only if the path is free. Returns false if the server reports another
+   * object or a concurrent write.
+   */
+  async create(path: string, content: Uint8Array, signal: AbortSignal | undefined): Promise<boolean> {
+    const command = new PutObjectCommand({ ...this.#at(path), Body: content, IfNoneMatch: "*" });
+    try {
+      await this.#client.send(command, signal && { abortSignal: signal });
+      return true;
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (httpCodeOf(error) === 412 || httpCodeOf(error) === 409) return false;
+      throw storeError(error, this.#spec);
+    }
   }
 
   async head(path: string): Promise<Pick<BucketObject, "sizeBytes" | "etag"> | undefined> {

@@ -169,6 +169,42 @@ describe("a slow completion", () => {
   });
 });
 
+describe("owner markers", () => {
+  const foreign = Buffer.from(encodeOwner({ ...owner, namespace: "other" }));
+  const putLog = (store: Store, runUid: string) => store.logs.put({ runUid, attempt: 1 }, stream("x"), { maxBytes: 9 });
+
+  test("after the first Runs, a log takes two requests, and a further object of its Run also takes two", async () => {
+    const store = open();
+    for (const runUid of ["first", "second"]) await putLog(store, runUid);
+    s3.requests.length = 0;
+    await putLog(store, "u1");
+    await put(store);
+    expect(s3.requests.map(({ operation }) => operation)).toEqual(["PutObject", "PutObject", "GetObject", "PutObject"]);
+    expect(s3.objects.get("runs/u1/owner.json")?.toString()).toBe(encodeOwner(owner));
+  });
+
+  test.each(["obeys", "ignores", "rejects"])("are never replaced on a server that %s conditions", async (behavior) => {
+    s3.obeysConditions = behavior === "obeys";
+    s3.script = ({ headers }) =>
+      behavior === "rejects" && headers["if-none-match"] ? errorResponse(501, "NotImplemented") : undefined;
+    s3.objects.set("runs/foreign/owner.json", foreign);
+    s3.objects.set("runs/own/owner.json", Buffer.from(encodeOwner(owner)));
+    const store = open();
+    for (const runUid of ["first", "new", "next", "own"]) await putLog(store, runUid);
+    await expect(putLog(store, "foreign")).rejects.toThrow("belong to another cluster or namespace");
+    expect(s3.objects.get("runs/foreign/owner.json")).toEqual(foreign);
+    expect(await Array.fromAsync(store.list(), ({ runUid }) => runUid)).toEqual(["first", "new", "next", "own"]);
+  });
+
+  test("are written again if the Run's data was deleted", async () => {
+    const store = open();
+    await putLog(store, "u1");
+    await store.delete("u1");
+    await putLog(store, "u1");
+    expect(s3.objects.has("runs/u1/owner.json")).toBe(true);
+  });
+});
+
 describe("providers", () => {
   test("sends the digest as a checksum until a server rejects it", async () => {
     const store = open();

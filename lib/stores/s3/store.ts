@@ -1,5 +1,3 @@
-import { Readable } from "node:stream";
-import { readAll } from "#files/bytes.ts";
 import { missingError, otherStoreError } from "#stores/errors.ts";
 import { checkSpace } from "#stores/free-space.ts";
 import {
@@ -15,7 +13,7 @@ import {
   storeAreasPrefix,
 } from "#stores/location.ts";
 import { measure } from "#stores/measure.ts";
-import { canRead, encodeOwner, foreignError, isOwner, maxOwnerMarkerBytes, ownerMarkerName } from "#stores/owner.ts";
+import { canRead } from "#stores/owner.ts";
 import {
   type ArtifactLocator,
   ArtifactMissingError,
@@ -31,12 +29,11 @@ import {
 } from "#stores/port.ts";
 import { Bucket, type BucketObject } from "./bucket.ts";
 import type { ClientOptions } from "./client.ts";
+import { markerPath, OwnerMarkers } from "./owner-markers.ts";
 import { reportedSpace } from "./space-report.ts";
 
 /** In an encrypted bucket, every marker can have a different ETag. */
 const maxKnownMarkers = 1000;
-
-const markerPath = (runUid: string) => `${runPath(runUid)}/${ownerMarkerName}`;
 
 function runOf(path: string): string | undefined {
   const [, runUid = ""] = path.split("/");
@@ -47,19 +44,7 @@ function runOf(path: string): string | undefined {
 export function createS3Store({ owner, ...options }: ClientOptions & { readonly owner: StoreOwner }): Store {
   const bucket = new Bucket(options);
   const locationOf = (path: string) => ({ s3: { bucket: bucket.name, key: bucket.prefix + path } });
-
-  /** Returns undefined if the Run has no owner marker. */
-  async function belongsToStore(runUid: string, accepts = isOwner): Promise<boolean | undefined> {
-    const marker = await bucket.get(markerPath(runUid), 0, maxOwnerMarkerBytes);
-    return marker && accepts((await readAll(marker)).toString(), owner);
-  }
-
-  /** Whether this owner has stored anything for the Run. @throws ArtifactInvalidError if the Run has another owner */
-  async function has(runUid: string, accepts = isOwner): Promise<boolean> {
-    const isOwned = await belongsToStore(runUid, accepts);
-    if (isOwned === false) throw foreignError(runUid);
-    return isOwned === true;
-  }
+  const markers = new OwnerMarkers(bucket, owner);
 
   async function put(
     runUid: string,
@@ -70,12 +55,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     limits.signal?.throwIfAborted();
     const usableBytes = (expectedBytes: number) => reportedSpace(bucket, options.clock, expectedBytes, limits.signal);
     await checkSpace(path, limits, usableBytes, StoreRefusedError);
-    // Not all servers support conditional puts. None is needed, because nobody else knows the UID of a Run that has
-    // stored nothing.
-    if (!(await has(runUid))) {
-      const marker = Readable.from([Buffer.from(encodeOwner(owner))]);
-      await bucket.put(markerPath(runUid), measure(ownerMarkerName, marker, { maxBytes: maxOwnerMarkerBytes }), limits);
-    }
+    await markers.claim(runUid, limits);
 
     const source = measure(path, bytes, limits);
     await bucket.put(path, source, limits);
@@ -83,7 +63,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
   }
 
   async function open(runUid: string, path: string): Promise<OpenedArtifact> {
-    if (!(await has(runUid, canRead))) throw missingError(bucket.prefix + path);
+    if (!(await markers.has(runUid, canRead))) throw missingError(bucket.prefix + path);
     return openObject(path);
   }
 
@@ -157,7 +137,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       const content = marker.etag || runUid;
       if (known.size > maxKnownMarkers) known.clear();
 
-      known.set(content, known.get(content) ?? (await belongsToStore(runUid)));
+      known.set(content, known.get(content) ?? (await markers.isOwned(runUid)));
       if (known.get(content)) yield { runUid, ...run };
     }
   }
@@ -189,7 +169,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       ),
     list: runs,
     async delete(runUid) {
-      if (!(await has(runUid))) return;
+      if (!(await markers.has(runUid))) return;
 
       for await (const upload of bucket.openUploads(runPath(runUid))) await upload.abort();
       // Remove the marker last, so that after a crash the next sweep still recognizes the owner.
@@ -197,7 +177,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       await bucket.delete([markerPath(runUid)]);
     },
     async deleteArtifacts(runUid, names) {
-      if (await has(runUid)) await bucket.delete(names.map((name) => artifactPath({ runUid, name })));
+      if (await markers.has(runUid)) await bucket.delete(names.map((name) => artifactPath({ runUid, name })));
     },
     async abandonUploads(before) {
       for await (const { path, initiatedAt, abort } of bucket.openUploads("runs")) {
@@ -205,7 +185,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
         if (initiatedAt >= before) continue;
 
         const isOwnObject = storeAreas.some((area) => path.startsWith(`${cachesPath(owner, area)}/`));
-        if (runUid === undefined ? isOwnObject : await belongsToStore(runUid)) await abort();
+        if (runUid === undefined ? isOwnObject : await markers.isOwned(runUid)) await abort();
       }
     },
     caches: objectsIn(cachesPath(owner)),
@@ -216,7 +196,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       put: (target, bytes, limits) => put(target.runUid, logPath(target), bytes, limits),
       open: (target) => open(target.runUid, logPath(target)),
       async delete(runUid) {
-        if (await has(runUid)) await bucket.delete(await pathsBelow(logsPath(runUid)));
+        if (await markers.has(runUid)) await bucket.delete(await pathsBelow(logsPath(runUid)));
       },
     },
   };

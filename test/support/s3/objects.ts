@@ -49,6 +49,8 @@ export function operationOf(method: string, key: string, query: URLSearchParams)
 export class S3Objects {
   readonly objects = new Map<string, Buffer>();
   readonly uploads = new Map<string, { readonly key: string; readonly parts: Buffer[] }>();
+  /** Some servers ignore `If-None-Match`. */
+  obeysConditions = true;
   #ids = 0;
 
   respond(request: S3Request): S3Response {
@@ -63,6 +65,9 @@ export class S3Objects {
 
     switch (operation) {
       case "PutObject":
+        if (this.obeysConditions && headers["if-none-match"] === "*" && this.objects.has(key))
+          return errorResponse(412, "PreconditionFailed");
+
         this.objects.set(key, body);
         return { code: 200, headers: { etag: etagOf(body) } };
       case "DeleteObject":
