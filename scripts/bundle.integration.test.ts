@@ -63,6 +63,24 @@ test.each(["scheduler", "controller", "agent", "executor", "inject"])(
   },
 );
 
+test.each(["agent", "executor"])("the bundled %s starts from bytecode", async (component) => {
+  const report = `import vm from "node:vm";
+    import { syncBuiltinESMExports } from "node:module";
+    vm.Script = class extends vm.Script {
+      constructor(source, options) {
+        super(source, options);
+        console.error(options.filename, this.cachedDataRejected === false ? "accepted" : "compiled");
+      }
+    };
+    syncBuiltinESMExports();`;
+  const args = [`--import=data:text/javascript,${encodeURIComponent(report)}`, "app/kruntimes.mjs", component];
+  const { stderr } = await promisify(execFile)(process.execPath, args, { cwd: directory, env: {} }).catch(
+    (error: { stderr: string }) => error,
+  );
+  expect(stderr).toContain(`${component}/main.cjs accepted`);
+  expect(stderr).not.toMatch(/ compiled$/m);
+});
+
 test("the Node.js of a step accepts the bytecode of the step runner", async () => {
   const runner = join(directory, "app/github-step");
   const files = (await readdir(runner)).flatMap((name) => /^(.*\.cjs)\..*\.bin$/.exec(name)?.[1] ?? []);

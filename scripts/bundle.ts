@@ -1,6 +1,6 @@
 /**
  * Builds the inputs of the platform image. `npm run bundle` writes `dist/app` (the compiled programs of the package,
- * and faster builds of the agent and the executor), `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
+ * and the entry point of the image), `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
  */
 import { constants, copyFile, cp, mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
@@ -10,7 +10,7 @@ import { executorFiles, incompleteMarker } from "#runtime/injector/copy.ts";
 import { keptPrefix, keptVariables } from "#runtime/injector/kept-variables.ts";
 import { stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp, terminalPackage } from "./build/app.ts";
-import { buildPodPrograms } from "./build/pod-programs.ts";
+import { buildImageLoader } from "./build/pod-programs.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -19,7 +19,7 @@ export async function bundle(directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory, { recursive: true });
   await buildApp(join(directory, "app"));
-  await buildPodPrograms(join(directory, "app"));
+  await buildImageLoader(join(directory, "app"));
   await copyNode(join(directory, "node"));
   await copyTerminals(join(directory, "app/node_modules"), directory);
   await copyKoffi(join(directory, "app/node_modules"));

@@ -11,6 +11,7 @@ import { licences } from "./licences.ts";
 import { embeddedModels } from "./models.ts";
 import { compiledPackages } from "./packages.ts";
 import { embeddedPage } from "./page.ts";
+import { buildPodPrograms, separatePodPrograms } from "./pod-programs.ts";
 import { appSbom } from "./sbom.ts";
 import { buildStepRunner } from "./step-runner.ts";
 
@@ -51,9 +52,8 @@ function rewriteImport(_: string, defaultName: string | undefined, names: string
 }
 
 /**
- * Writes an entry point for each program, and shared chunks. Chunks keep the programs that start processes small. After
- * startup, the executor used 34 MB of private memory as one file, and 21 MB in chunks. The code is not minified, so
- * that stack traces stay readable.
+ * Writes an entry point for each program, and shared chunks, so that a component loads only its own code. The code is
+ * not minified, so that stack traces stay readable.
  *
  * Also writes the licences of the bundled packages and the bill of materials.
  */
@@ -67,7 +67,7 @@ export async function buildApp(directory: string): Promise<void> {
     external: [terminalPackage],
     // Node parses and links the whole library before bin/library-node.mjs can report that it is too old.
     transform: { target: "node20" },
-    plugins: [...plugins, builtInNamespaces],
+    plugins: [...plugins, separatePodPrograms, builtInNamespaces],
     onLog(level, log) {
       if (level === "warn") throw new Error(`building: ${log.message}`);
     },
@@ -83,7 +83,8 @@ export async function buildApp(directory: string): Promise<void> {
   await build.close();
   await buildStepRunner(join(directory, "github-step"));
   const krt = await buildKrt(directory, plugins, [terminalPackage]);
-  const chunks = [...output.filter((one) => one.type === "chunk"), ...krt];
+  const pod = await buildPodPrograms(directory);
+  const chunks = [...output.filter((one) => one.type === "chunk"), ...krt, ...pod];
   const embedded = [...page.modules, programPaths.acorn];
   const packages = await compiledPackages([...chunks.flatMap((chunk) => chunk.moduleIds), ...embedded]);
   await writeFile(join(directory, "LICENSES.txt"), await licences(packages));

@@ -1,28 +1,47 @@
-/** Compiles the agent and the executor for the image. Every new Pod starts both, so these builds start quickly. */
+/** Compiles the agent and the executor. Every new Pod starts both, so these builds start quickly. */
 import { join } from "node:path";
-import { rolldown } from "rolldown";
+import { type OutputChunk, type Plugin, rolldown } from "rolldown";
 import { embeddedInterpreters } from "./interpreters.ts";
 import { connectionPoolOnly, lateParserOptimization } from "./krt.ts";
 import { writeBytecode } from "./step-runner.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-/** Adds `kruntimes.cjs`, `agent/` and `executor/` to the programs. They contain no other packages, and add no licences. */
-export async function buildPodPrograms(directory: string): Promise<void> {
-  await using loader = await rolldown({ cwd: root, input: "bin/programs/image-loader.ts", platform: "node" });
-  await loader.write({ file: join(directory, "kruntimes.cjs"), format: "cjs", comments: false });
-  await buildProgram("runtime/agent/start.ts", join(directory, "agent"));
-  await buildProgram("runtime/executor/command.ts", join(directory, "executor"));
+/** The entry point of each program, by the name of its directory. */
+const entries = { agent: "runtime/agent/start.ts", executor: "runtime/executor/command.ts" };
+
+/** Adds `agent/` and `executor/` to the programs. */
+export async function buildPodPrograms(directory: string): Promise<OutputChunk[]> {
+  const chunks: OutputChunk[] = [];
+  for (const [name, main] of Object.entries(entries)) chunks.push(...(await buildProgram(main, join(directory, name))));
+  return chunks;
 }
 
-async function buildProgram(main: string, directory: string): Promise<void> {
+/** Makes `kruntimes agent` and `kruntimes executor` load those builds, so that a local cluster uses them too. */
+export const separatePodPrograms: Plugin = {
+  name: "separate-pod-programs",
+  resolveId(id, importer) {
+    const isEntry =
+      importer === join(root, "bin/programs/components.ts") && Object.values(entries).some((main) => id.endsWith(main));
+    return isEntry ? join(root, "bin/programs/pod-loader.ts") : undefined;
+  },
+};
+
+/** Adds `kruntimes.cjs` to the programs. */
+export async function buildImageLoader(directory: string): Promise<void> {
+  await using loader = await rolldown({ cwd: root, input: "bin/programs/image-loader.ts", platform: "node" });
+  await loader.write({ file: join(directory, "kruntimes.cjs"), format: "cjs", comments: false });
+}
+
+async function buildProgram(main: string, directory: string): Promise<OutputChunk[]> {
   await using build = await rolldown({
     cwd: root,
     input: { main },
     platform: "node",
     checks: { ineffectiveDynamicImport: false },
     plugins: [embeddedInterpreters(), connectionPoolOnly(), lateParserOptimization],
-    resolve: { alias: { yaml: join(root, "node_modules/yaml/browser/index.js") } },
+    // The bundler can remove unused code only from ES modules. It would otherwise include much of the AWS SDK twice.
+    resolve: { mainFields: ["module", "main"], alias: { yaml: join(root, "node_modules/yaml/browser/index.js") } },
     onLog(level, log) {
       if (level === "warn") throw new Error(`building ${main}: ${log.message}`);
     },
@@ -38,8 +57,7 @@ async function buildProgram(main: string, directory: string): Promise<void> {
     entryFileNames: "[name].cjs",
     chunkFileNames: "[name]-[hash].cjs",
   });
-  await writeBytecode(
-    directory,
-    output.filter((one) => one.type === "chunk"),
-  );
+  const chunks = output.filter((one) => one.type === "chunk");
+  await writeBytecode(directory, chunks);
+  return chunks;
 }
