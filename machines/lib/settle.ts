@@ -61,11 +61,19 @@ export function step<M extends AnyStateMachine>(
   snapshot: SnapshotFrom<M>,
   event: EventFromLogic<M>,
 ): Settled<M> {
-  const [next, actions] = transition(machine, snapshot, event);
+  const [next, actions] = transition(startingAt(machine, snapshot), snapshot, event);
   const effects = emittedEvents<EmittedFrom<M>>(actions);
   const taken =
     next === snapshot ? [] : transitionBetween(machine, snapshot, next, (event as { readonly type: string }).type);
   return { snapshot: next, effects, changed: next !== snapshot, taken };
+}
+
+/**
+ * XState's `transition` creates an actor for each call, and discards the actor's initial snapshot. Computing that
+ * snapshot would cost almost as much as the transition.
+ */
+function startingAt<M extends AnyStateMachine>(machine: M, snapshot: SnapshotFrom<M>): M {
+  return Object.create(machine, { getInitialSnapshot: { value: () => snapshot } });
 }
 
 function emittedEvents<Event>(actions: readonly ExecutableActionObject[]): Event[] {

@@ -80,6 +80,8 @@ export async function readShared(
   maxBytes: number = sharedLimits.totalBytes + 1,
 ): Promise<Uint8Array | Error | undefined> {
   try {
+    // Most steps have none of these files, and an error costs more than this call.
+    if ((await files.stat(path)) === undefined) return undefined;
     return await files.readFile(path, maxBytes);
   } catch (error) {
     if (isFilesError(error, "Missing")) return undefined;
