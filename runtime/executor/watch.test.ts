@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import { deliver } from "#runtime/executor/watch.ts";
-import type { Watcher } from "#runtime/link/server.ts";
 import { outputChunkBytes } from "#runtime/link/limits.ts";
+import type { Watcher } from "#runtime/link/server.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 const clock = new VirtualClock();
