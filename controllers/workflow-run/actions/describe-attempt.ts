@@ -4,6 +4,7 @@ import { listOf } from "#workflows/compile/field-error.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
 import { instanceKeys } from "#workflows/retry/job-work.ts";
 import type { AttemptPlan } from "./attempt.ts";
+import { type Forecast, forecast } from "./forecast.ts";
 
 /** Names the jobs that run again. By default, the list is short enough for a status. */
 export function describeAttempt(attempt: AttemptPlan, maxNames?: number): string {
@@ -58,19 +59,24 @@ function describeSteps(keptSteps: AttemptPlan["keptSteps"], maxNames?: number): 
 }
 
 /** A job that keeps its child run is represented by the jobs that the child runs again. */
-function rerunIds({ context, keptCalls }: AttemptPlan): string[] {
-  return [...context.set]
-    .flatMap(([id, rerun]) =>
-      rerun === "all" ? id : rerun.flatMap(({ runs }, index) => (runs ? instanceKey(id, index) : [])),
-    )
-    .flatMap((id) => {
+function reruns(attempt: AttemptPlan): (readonly [id: string, forecast: Forecast])[] {
+  const { context, keptCalls } = attempt;
+  const forecasts = forecast(attempt);
+  return [...context.set].flatMap(([job, rerun]) => {
+    const own = forecasts.get(job) ?? "runs";
+    const ids = rerun === "all" ? [job] : rerun.flatMap(({ runs }, index) => (runs ? instanceKey(job, index) : []));
+    return ids.flatMap((id) => {
       const inner = keptCalls.get(id);
-      return inner ? rerunIds(inner).map((each) => `${id}/${each}`) : id;
+      if (inner === undefined || own === "skipped") return [[id, own] as const];
+      return reruns(inner).map(([each, nested]) => [`${id}/${each}`, nested === "runs" ? own : nested] as const);
     });
+  });
 }
 
 function describeReruns(attempt: AttemptPlan, maxNames?: number): string {
-  const ids = rerunIds(attempt);
+  const groups = Map.groupBy(reruns(attempt), ([, each]) => each);
+  const idsOf = (wanted: Forecast) => groups.get(wanted)?.map(([id]) => id) ?? [];
+  const [ids, undecided] = [idsOf("runs"), idsOf("undecided")];
   const removed = [...attempt.context.set].flatMap(([id, rerun]) =>
     rerun === "all"
       ? []
@@ -79,5 +85,9 @@ function describeReruns(attempt: AttemptPlan, maxNames?: number): string {
   const count = ids.length === 1 ? "1 job" : `${ids.length} jobs`;
   const rerunSummary =
     ids.length === 0 ? "no jobs will run again" : `${count} will run again (${listOf(ids, maxNames)})`;
-  return removed.length === 0 ? rerunSummary : `${rerunSummary}; no longer in the matrix: ${listOf(removed)}`;
+  return [
+    rerunSummary,
+    ...(undecided.length > 0 ? [`the new outputs decide whether to run ${listOf(undecided, maxNames)}`] : []),
+    ...(removed.length > 0 ? [`no longer in the matrix: ${listOf(removed)}`] : []),
+  ].join("; ");
 }

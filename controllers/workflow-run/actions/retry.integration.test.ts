@@ -108,7 +108,7 @@ test("a selector narrows the rerun, and restartSuccessful adds the matching jobs
   const restart = { retry: { nodeFieldSelector: "job=b", restartSuccessful: true } };
   expect(await fixture.requestAction("ci", "Retry", restart)).toMatchObject({
     message:
-      "WorkflowRun ci was restarted: 2 jobs will run again (b and d); the run will fail again, and dependent jobs can be skipped, unless you also retry c",
+      "WorkflowRun ci was restarted: 1 job will run again (b); the run will fail again, and dependent jobs can be skipped, unless you also retry c",
   });
   expect(await phases()).toEqual(["a Succeeded 1", "b Running 2", "c Failed 1", "d Waiting 0"]);
 });

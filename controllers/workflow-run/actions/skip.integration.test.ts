@@ -172,3 +172,24 @@ test("the stopped dependencies of such a gate run again, and keep their successf
   await fixture.finish("ci", "scan.1", "one");
   expect(await jobs()).toMatchObject({ approve: { phase: "Suspended" }, deploy: { phase: "Waiting" } });
 });
+
+test.each(["Skip", "Retry"])("a %s announces no job that its condition then skips", async (verb) => {
+  const after = (needs: string, condition?: string) => job(["one"], { needs, ...(condition && { if: condition }) });
+  const spec = {
+    jobs: {
+      a: job(["one"]),
+      deploy: job(["one"], { needs: "a", outputs: { url: "new" } }),
+      alert: after("a", "failure()"),
+      page: after("alert"),
+      check: after("deploy", "needs.deploy.outputs.url != ''"),
+    },
+  };
+  await fixture.plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec });
+  await fixture.plane.settle();
+  await fixture.finish("ci", "a", "one", "Failed");
+  await fixture.finish("ci", "alert", "one");
+
+  const { message } = await (verb === "Skip" ? skip("a") : fixture.requestAction("ci", "Retry"));
+  const running = verb === "Skip" ? "1 job will run again (deploy)" : "2 jobs will run again (a and deploy)";
+  expect(message?.split(": ")[1]).toBe(`${running}; the new outputs decide whether to run check`);
+});

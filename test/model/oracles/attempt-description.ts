@@ -1,7 +1,8 @@
 /** How the result and the preview of a Retry or a Skip describe the next attempt. */
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { RetrySpec } from "#test/workflows/generator/retry.ts";
-import { isUnfinished, required } from "#test/workflows/interpreter/state.ts";
+import { hasStatusFunction } from "#test/workflows/interpreter/expressions.ts";
+import { conclusionOf, dependenciesOf, isDue, isUnfinished, required } from "#test/workflows/interpreter/state.ts";
 import { listOf } from "#util/list-of.ts";
 import type { NextAttempt, NextJob } from "./next-attempt.ts";
 
@@ -16,15 +17,64 @@ export const everyJob = (attempt: NextAttempt, prefix = ""): PlacedJob[] =>
     ...(job.keptCall ? everyJob(job.keptCall, `${prefix}${job.id}/`) : []),
   ]);
 
+type Outlook = "runs" | "undecided" | "skipped";
+
+/** Evaluates the conditions of the reopened jobs as if every job that runs succeeds. */
+function outlooks({ next, jobs: members }: NextAttempt): (job: string) => Outlook {
+  const { workflow } = next;
+  const jobs = new Map(next.jobs);
+  const known = new Map<string, Outlook>();
+
+  function evaluate(id: string): Outlook {
+    const condition = workflow.jobs[id]?.if;
+    const before = dependenciesOf(workflow, id);
+    const running = before.filter((need) => !next.jobs.has(need) && outlookOf(need) !== "skipped");
+    if (id === "source" || members.some((each) => each.job === id && each.id !== id)) return "runs";
+    if (!hasStatusFunction(condition) && before.some((need) => conclusionOf(required(jobs.get(need))) !== "success"))
+      return "skipped";
+    if (running.some((need) => new RegExp(`(needs|jobs)\\.${need}\\.(?!result)`).test(`${condition}`)))
+      return "undecided";
+    return isDue({ ...next, jobs }, id) ? "runs" : "skipped";
+  }
+
+  function outlookOf(id: string): Outlook {
+    const outlook = known.get(id) ?? evaluate(id);
+    const keepsFailure = members.some(
+      ({ job, fate, last }) => job === id && fate === "kept" && isUnfinished(required(last)),
+    );
+    known.set(id, outlook);
+    jobs.set(id, { phase: outlook === "skipped" ? "Skipped" : keepsFailure ? "Failed" : "Succeeded" });
+    return outlook;
+  }
+
+  return outlookOf;
+}
+
+function announcedJobs(attempt: NextAttempt): { path: string; outlook: Outlook }[] {
+  const outlookOf = outlooks(attempt);
+  return attempt.jobs.flatMap(({ id, job, fate, keptCall }) => {
+    const own = fate === "reopened" ? outlookOf(job) : "skipped";
+    if (own === "skipped") return [];
+    if (!keptCall) return [{ path: id, outlook: own }];
+    return announcedJobs(keptCall).map(({ path, outlook }) => ({
+      path: `${id}/${path}`,
+      outlook: outlook === "runs" ? own : outlook,
+    }));
+  });
+}
+
 export function describeNextAttempt(attempt: NextAttempt, { failedItems, fromFailedStep }: RetrySpec = {}): string {
   const reopened = everyJob(attempt).filter(({ fate }) => fate === "reopened");
-  const running = reopened.filter(({ keptCall }) => !keptCall).map(({ path }) => path);
+  const announced = announcedJobs(attempt);
+  const pathsOf = (wanted: Outlook) => announced.filter(({ outlook }) => outlook === wanted).map(({ path }) => path);
+  const [running, undecided] = [pathsOf("runs"), pathsOf("undecided")];
   const count = running.length === 1 ? "1 job" : `${running.length} jobs`;
   const removed = removedInstances(attempt);
   const left = attempt.jobs.filter(({ fate, last }) => fate === "kept" && isUnfinished(required(last)));
 
   return [
     running.length > 0 ? `${count} will run again (${list(running)})` : "no jobs will run again",
+    undecided.length > 0 && `the new outputs decide whether to run ${list(undecided)}`,
     removed.length > 0 && `no longer in the matrix: ${list(removed)}`,
     ...(failedItems ? describeItems(reopened) : []),
     fromFailedStep && describeSteps(reopened),
