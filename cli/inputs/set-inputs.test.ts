@@ -30,6 +30,11 @@ test("--set values are converted to the declared types, and defaults are left to
   expect(typedInputs(release, { version: "1" })).toEqual({ version: "1" });
 });
 
+test("a number is not rounded", () => {
+  const message = messageOf(() => typedInputs(release, { version: "1", count: "1234567890123456789" }));
+  expect(String(message)).toContain("count: 1234567890123456789 would be rounded to 1234567890123456800");
+});
+
 test("all invalid inputs are reported together", () => {
   expect(messageOf(() => typedInputs(release, { versoin: "1", count: "many", level: "middle" }))).toEqual([
     "krt: invalid inputs for Workflow release",

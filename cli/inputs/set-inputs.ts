@@ -1,7 +1,7 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { formatFieldError } from "#api/kubernetes/field-error.ts";
 import { workflows } from "#api/resources.ts";
-import { compileInputs, type InputValue, inputValues } from "#workflows/inputs/inputs.ts";
+import { compileInputs, type InputValue, inputValues, roundingErrors } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
@@ -39,7 +39,8 @@ export function typedInputs(
 
   const wanted = { ...before, ...rawInputs };
   const result = inputValues(inputs, wanted, used, "inputs");
-  if (!result.ok) {
+  const errors = [...(result.ok ? [] : result.errors), ...roundingErrors(inputs, rawInputs, "inputs")];
+  if (!result.ok || errors.length > 0) {
     const unknown = Object.keys(rawInputs).find((name) => !inputs.has(name));
     const [missing] =
       [...inputs].find(
@@ -49,7 +50,7 @@ export function typedInputs(
       (unknown && suggestion(unknown, inputs.keys())) ??
       (missing && addFlag(missing, inputs.get(missing)?.type === "artifact"));
     throw new CliError(`invalid inputs for ${used}`, {
-      details: result.errors.map((error) => formatFieldError(error).replace(/^inputs[.[]?/, "")),
+      details: errors.map((error) => formatFieldError(error).replace(/^inputs[.[]?/, "")),
       ...(advice === undefined ? {} : { advice }),
     });
   }

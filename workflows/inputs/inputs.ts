@@ -3,6 +3,7 @@ import type { ActionSpec } from "#api/kinds/workflow.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { invalid, required } from "#api/validation/rule.ts";
 import { isObject, jsonBytes } from "#util/json.ts";
+import { isRounded } from "#util/rounding.ts";
 import { type FieldError, listOf, under } from "../compile/field-error.ts";
 import { truthWords } from "../compile/yaml-words.ts";
 
@@ -146,6 +147,21 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
         advice: `Choose one of ${listOf(options)}.`,
       };
   }
+}
+
+/** Rejects the typed numbers that a conversion would round. Stored runs are not checked, because they must not change. */
+export function roundingErrors(
+  inputs: ReadonlyMap<string, InputPlan>,
+  typed: Readonly<Record<string, unknown>>,
+  path: string,
+): FieldError[] {
+  return Object.entries(typed).flatMap(([name, text]) => {
+    if (inputs.get(name)?.type !== "number" || typeof text !== "string") return [];
+    if (!/^[-+.\deE\s]+$/.test(text) || !Number.isFinite(Number(text)) || !isRounded(text)) return [];
+
+    const advice = "Use fewer digits, or give the input the type string.";
+    return invalid(under(path, name), `${text.slice(0, 80)} would be rounded to ${Number(text)}`, advice);
+  });
 }
 
 /** Returns the value of an input that has neither a value nor a default, as on GitHub. */

@@ -7,7 +7,14 @@ import { invalid } from "#api/validation/rule.ts";
 import { jsonEqual } from "#util/json.ts";
 import { under } from "../compile/field-error.ts";
 import { plainTriggers } from "../plain/triggers.ts";
-import { compileInputs, type InputPlan, type InputsResult, type InputValue, inputValues } from "./inputs.ts";
+import {
+  compileInputs,
+  type InputPlan,
+  type InputsResult,
+  type InputValue,
+  inputValues,
+  roundingErrors,
+} from "./inputs.ts";
 
 type RawInputs = Readonly<Record<string, unknown>>;
 
@@ -63,6 +70,9 @@ export function overrideInputs(
   const before = inputsOfRun(inputs, run);
   const after = inputValues(inputs, { ...givenInputs(run), ...overrides }, usedBy(run), path);
   if (!after.ok) return after;
+
+  const rounded = roundingErrors(inputs, overrides, path);
+  if (rounded.length > 0) return { ok: false, errors: rounded };
 
   const { values } = after;
   const typed = Object.keys(overrides).map((name) => [name, values[name]] as const);
