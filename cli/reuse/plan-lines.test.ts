@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 import type { PlannedJob } from "#api/kinds/workflow-reuse.ts";
 import { describeKeptItems } from "#workflows/reuse/keepable-items.ts";
+import type { ClusterContext } from "../cluster/context.ts";
 import { aWorkflowRun } from "../testing/objects.ts";
-import { dryRunLines } from "./plan-lines.ts";
+import { dryRunLines, planLines } from "./plan-lines.ts";
 
 const kept = (id: string, ...changes: string[]): PlannedJob => ({ id, decision: "Keep", message: "", changes });
 
@@ -30,5 +31,19 @@ test("the advice does not repeat the kept items of a batch job", () => {
     "Warning: 1 kept item of job send ran before the change to send.py.",
     "Warning: changes to send.py may affect the kept result of job load.",
     "To run it, add --rerun load.",
+  ]);
+});
+
+test("a brief plan names every job that runs and every dropped input, and folds the kept jobs", () => {
+  const running = [..."abcd"].map((id): PlannedJob => ({ id, decision: "Run", message: "it failed" }));
+  const valid = [..."efgh"].map((id): PlannedJob => ({ id, decision: "Keep", message: "it succeeded" }));
+  const reuse = { name: "first", uid: "1", attempt: 1, jobs: [...running, ...valid], droppedInputs: ["day"] };
+  const run = { ...aWorkflowRun("second", {}, "Running"), status: { phase: "Running" as const, reuse } };
+  const cluster = { env: { invokedAs: "krt" }, namespace: "default" } as ClusterContext;
+
+  expect(planLines(run, cluster, { isBrief: true }).slice(1)).toEqual([
+    ...running.map(({ id }) => `  run   ${id}             it failed`),
+    "  keep  e and 3 more  it succeeded",
+    "Warning: the Workflow no longer declares day, so this run does not get that input from first.",
   ]);
 });

@@ -1,7 +1,7 @@
 /** Describes the plan of a run that reuses results. */
 import type { PlannedJob, ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { describeSameSource, outdatedJobs } from "#api/workflows/reuse.ts";
+import { describeDroppedInputs, describeSameSource, outdatedJobs } from "#api/workflows/reuse.ts";
 import { printable } from "#sdk/text.ts";
 import { listOf } from "#util/list-of.ts";
 import { keptItemCountIn } from "#workflows/reuse/keepable-items.ts";
@@ -11,7 +11,7 @@ import { takenOverLines } from "./taken-over-lines.ts";
 
 const verbs: Readonly<Record<PlannedJob["decision"], string>> = { Run: "run", Keep: "keep", LeaveOut: "leave out" };
 
-/** A brief plan shows more jobs with the same decision and cause as one line. */
+/** A brief plan shows more jobs that do not run, and have the same cause, as one line. */
 const maxEqualJobs = 3;
 const maxBriefFiles = 3;
 
@@ -79,6 +79,7 @@ function describe(
     ...(isBrief || (jobs.every(({ decision }) => decision === "Run") && outdated.length === 0)
       ? []
       : ["Secrets and images are not compared."]),
+    ...(reuse.droppedInputs ? [`Warning: ${describeDroppedInputs(reuse)}.`] : []),
     ...warnings(outdated),
     ...(withoutKeptItems(outdated).length > 0 ? advice : []),
   ].map(printable);
@@ -89,7 +90,7 @@ function foldEqualJobs(jobs: readonly PlannedJob[]): PlannedJob[] {
   const groups = Map.groupBy(jobs, keyOf);
   return jobs.flatMap((job) => {
     const equal = groups.get(keyOf(job)) ?? [];
-    if (equal.length <= maxEqualJobs) return [job];
+    if (job.decision === "Run" || equal.length <= maxEqualJobs) return [job];
     return job === equal[0] ? [{ ...job, id: `${job.id} and ${equal.length - 1} more` }] : [];
   });
 }
