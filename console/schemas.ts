@@ -158,6 +158,12 @@ export const DirectoryListing = Model("DirectoryListing", "The files in a direct
 });
 export type DirectoryListing = Infer<typeof DirectoryListing>;
 
+const ConfirmedPlan = Type.Optional(
+  Text(
+    "Identifies the preview that the user has confirmed. If the plan has changed since, the request fails with 409.",
+  ),
+);
+
 export const StartRequest = Type.Object({
   inputs: Type.Optional(MapOf(Type.Unknown(), { description: "The inputs as the user typed them." })),
   from: Type.Optional(
@@ -175,6 +181,7 @@ export const StartRequest = Type.Object({
       maxLength: 253,
     }),
   ),
+  plan: ConfirmedPlan,
 });
 export type StartRequest = Infer<typeof StartRequest>;
 
@@ -185,6 +192,7 @@ export const ActionRequest = Type.Object({
       "The field `resume`, `stop`, `retry` or `skip` of the WorkflowAction. The API server validates it.",
     ),
   ),
+  plan: ConfirmedPlan,
 });
 
 const overrides = {
@@ -206,6 +214,7 @@ export const PreviewRequest = Closed({
     Closed({
       nodeFieldSelector: Type.String({ description: "Selects the jobs.", maxLength: 1024 }),
       outputParameters: Type.Optional(MapOf(Type.String(), { description: "The outputs of the skipped jobs." })),
+      message: Type.Optional(Type.String({ description: "Why the jobs are skipped.", maxLength: 1024 })),
       ...overrides,
     }),
   ),

@@ -1,12 +1,16 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { failure } from "#kube/transport.ts";
+import { checkSchema } from "#api/schema/check.ts";
+import type { Client } from "#kube/resource.ts";
+import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { ActionError, actionErrorStatus, performAction } from "#sdk/workflows/action-request.ts";
 import type { Clock, Random } from "#system/ports.ts";
+import { planChangedMessage, planChangedReason } from "../confirmed-plan.ts";
 import type { ErrorResponse } from "../protocol.ts";
-import { ActionRequest, ActionResult, GateApproval, Permissions } from "../schemas.ts";
+import { ActionRequest, ActionResult, GateApproval, Permissions, PreviewRequest } from "../schemas.ts";
+import { previewAction } from "./action-preview.ts";
 import type { CallerOf } from "./authentication.ts";
 import { gateApprovals } from "./gate-approvals.ts";
 import { isCallerAllowed } from "./permissions.ts";
@@ -65,8 +69,10 @@ export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
     },
     async (request, reply) => {
       const { client } = await callerOf(request);
+      const { action: verb, parameters, plan } = request.body as Static<typeof ActionRequest>;
+      if (plan !== undefined) await requirePlan(plan, request.params, parameters ?? {}, client, clock.now());
+
       try {
-        const { action: verb, parameters } = request.body as Static<typeof ActionRequest>;
         const actionRequest = { ...request.params, action: verb, ...(parameters && { parameters }) };
         const { metadata, status } = (await performAction(actionRequest, { client, clock, random })).action;
         return { action: metadata.name, ...(status?.message !== undefined && { message: status.message }) };
@@ -82,4 +88,20 @@ export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
       }
     },
   );
+}
+
+/** @throws StatusError if a Retry or a Skip would no longer do what the user has confirmed */
+async function requirePlan(
+  plan: string,
+  run: { readonly namespace: string; readonly name: string },
+  parameters: object,
+  client: Client,
+  now: number,
+): Promise<void> {
+  const problem = checkSchema(PreviewRequest, parameters);
+  if (problem !== undefined)
+    throw new StatusError(failure(422, "Invalid", `parameters.${problem.field}: ${problem.message}`));
+
+  if ((await previewAction(run, parameters, client, now)) !== plan)
+    throw new StatusError(failure(409, planChangedReason, planChangedMessage));
 }

@@ -5,16 +5,14 @@ import { workflowRuns } from "#api/resources.ts";
 import { Closed, Text } from "#api/schema/contract.ts";
 import { describeOutcome } from "#api/workflows/continuation.ts";
 import { readChangedTemplates, readRevision } from "#controllers/workflow-run/actions/changed-templates.ts";
-import { previewRetry, previewSkip } from "#controllers/workflow-run/actions/preview-retry.ts";
-import { readRetryTarget } from "#controllers/workflow-run/actions/read-retry-target.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { findContinuation } from "#kube/find-continuation.ts";
-import { failure, StatusError } from "#kube/transport.ts";
 import { findRuns } from "#kube/workflow-history.ts";
 import { addRoute } from "#process/routes.ts";
 import type { Clock } from "#system/ports.ts";
 import { supersededRuns } from "#workflows/schedules/backfill.ts";
 import { ContinuationResponse, PreviewRequest } from "../schemas.ts";
+import { previewAction } from "./action-preview.ts";
 import type { CallerOf } from "./authentication.ts";
 
 const maxTime = Date.parse("9999-12-31T23:59:59Z");
@@ -38,13 +36,7 @@ export function addPreviewRoutes(app: FastifyInstance, callerOf: CallerOf, clock
     },
     async (request) => {
       const { client } = await callerOf(request);
-      const { namespace, name } = request.params;
-      const { retry = {}, skip } = request.body;
-      const target = await readRetryTarget(name, retry, { client, namespace });
-      const result = skip ? previewSkip(target, skip, clock.now()) : previewRetry(target, retry, clock.now());
-      const { outcome, reason = "Conflict", message = "" } = result;
-      if (outcome === "Failed") throw new StatusError(failure(409, reason, message));
-      return { message };
+      return { message: await previewAction(request.params, request.body, client, clock.now()) };
     },
   );
 

@@ -1,5 +1,5 @@
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
-import { failure, StatusError } from "#kube/transport.ts";
+import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { contextOf, useKeyPair } from "#process/server-lifecycle.ts";
 import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from "#process/server-limits.ts";
@@ -164,7 +164,8 @@ function toErrorResponse(error: unknown): ErrorResponse {
 
   const { code, statusCode = 400, message } = error as Partial<FastifyError>;
   if (code?.startsWith("FST_")) return failure(statusCode, "BadRequest", message ?? "the request is invalid");
-  return statusOf(error);
+  if (!(error instanceof TransportError)) return statusOf(error);
+  return failure(503, "ServiceUnavailable", `could not reach the cluster; try again in a moment (${error.message})`);
 }
 
 /** Serves the page's files. Any other path is a client-side route of the page. */

@@ -2,7 +2,7 @@ import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { formatFieldError } from "#api/kubernetes/field-error.ts";
+import { type FieldError, formatFieldError } from "#api/kubernetes/field-error.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { Resource, Text } from "#api/schema/contract.ts";
 import type { Client } from "#kube/resource.ts";
@@ -12,8 +12,9 @@ import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { previewReuse } from "#sdk/workflows/preview-reuse.ts";
 import { continuing } from "#sdk/workflows/reuse.ts";
-import { compileInputs, inputValues } from "#workflows/inputs/inputs.ts";
+import { compileInputs, inputValues, roundingErrors } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { confirmedParts, planChangedMessage, planChangedReason } from "../confirmed-plan.ts";
 import { StartRequest } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
 
@@ -23,6 +24,17 @@ export function addStartRoutes(
   callerOf: CallerOf,
   { clock, random }: Pick<ClientContext, "clock" | "random">,
 ): void {
+  async function planOf(run: NewRun, reuse: string, client: Client): Promise<ReuseStatus> {
+    const { namespace } = run.metadata;
+    const earlier = await client.of(workflowRuns).get({ namespace, name: reuse });
+    return withTimeout<ReuseStatus>(
+      { timeoutSeconds: previewSeconds },
+      clock,
+      (signal) => previewReuse(run as WorkflowRun, earlier, { client, namespace, clock, random }, signal),
+      () => Promise.reject(new StatusError(failure(504, "Timeout", slowPreview))),
+    );
+  }
+
   addRoute(
     app,
     {
@@ -41,6 +53,10 @@ export function addStartRoutes(
     async (request) => {
       const { client } = await callerOf(request);
       const run = await newRun(request.params, request.body, client);
+      const { reuse, plan } = request.body;
+      if (reuse !== undefined && plan !== undefined && confirmedParts(await planOf(run, reuse, client)) !== plan)
+        throw new StatusError(failure(409, planChangedReason, planChangedMessage));
+
       const created = await client.of(workflowRuns).create(run, { fieldValidation: "Strict" });
       return { name: created.metadata.name };
     },
@@ -53,21 +69,15 @@ export function addStartRoutes(
       url: "/api/reuse-preview/:namespace/:name",
       operationId: "previewReuse",
       summary: "Plans a run that reuses an earlier run, without starting it",
-      body: Type.Object({ reuse: Type.Required(StartRequest).properties.reuse }),
+      body: Type.Object({
+        reuse: Type.Required(StartRequest).properties.reuse,
+        inputs: StartRequest.properties.inputs,
+      }),
       responses: { 200: { description: "The plan.", schema: Resource<ReuseStatus>("What `status.reuse` would be.") } },
     },
     async (request) => {
       const { client } = await callerOf(request);
-      const { namespace } = request.params;
-      const { reuse } = request.body;
-      const run = await newRun(request.params, { reuse }, client);
-      const earlier = await client.of(workflowRuns).get({ namespace, name: reuse });
-      return withTimeout<ReuseStatus>(
-        { timeoutSeconds: previewSeconds },
-        clock,
-        (signal) => previewReuse(run as WorkflowRun, earlier, { client, namespace, clock, random }, signal),
-        () => Promise.reject(new StatusError(failure(504, "Timeout", slowPreview))),
-      );
+      return planOf(await newRun(request.params, request.body, client), request.body.reuse, client);
     },
   );
 }
@@ -75,7 +85,9 @@ export function addStartRoutes(
 /** A plan can need a Pod that compares the sources. The dialog must not wait for a Pod that may never start. */
 const previewSeconds = 30;
 
-const slowPreview = `could not compare the sources within ${previewSeconds} seconds; if you continue, the new run shows its plan`;
+const slowPreview = `could not compare the sources within ${previewSeconds} seconds, so the plan is unknown`;
+
+type NewRun = Awaited<ReturnType<typeof newRun>>;
 
 /** Builds the run that a request starts. @throws StatusError if the request is invalid */
 async function newRun(
@@ -94,9 +106,8 @@ async function newRun(
   const given = { ...settings.inputs, ...inputs };
   const compiled = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
   const read = inputValues(compiled.inputs, given, `Workflow ${name}`, "inputs");
-  if (!read.ok) {
-    throw new StatusError(failure(422, "Invalid", read.errors.map(formatFieldError).join("\n")));
-  }
+  const rounded = roundingErrors(compiled.inputs, inputs, "inputs");
+  if (!read.ok || rounded.length > 0) throw invalidInputs([...(read.ok ? [] : read.errors), ...rounded]);
 
   // Defaults are left to the cluster, which has the Workflow that is run.
   const inputEntries = Object.keys(given).map((input) => [input, read.values[input]]);
@@ -105,6 +116,16 @@ async function newRun(
     metadata: { namespace, generateName: `${name}-` },
     spec: { ...settings, ...(inputEntries.length > 0 && { inputs: Object.fromEntries(inputEntries) }) },
   };
+}
+
+/** The causes let the page mark each field. */
+function invalidInputs(errors: readonly FieldError[]): StatusError {
+  const causes = errors.map(({ type, path, message, advice }) => ({
+    reason: type,
+    field: path,
+    message: [`${message}.`, advice].filter(Boolean).join(" "),
+  }));
+  return new StatusError(failure(422, "Invalid", errors.map(formatFieldError).join("\n"), { causes }));
 }
 
 /**

@@ -238,3 +238,14 @@ test("a page that requests something nonexistent gets an error or is disconnecte
   live.sendText('{"id":9,"watch":{"resource":"secrets"}}');
   expect(await live.closed).toBe(1007);
 });
+
+test("a Retry is rejected if it would do something else than the confirmed plan", async () => {
+  const jobs = { one: { "runs-on": "bash", steps: [{ name: "fail", run: "false" }] } };
+  await cluster.create(workflowRuns, { metadata: { name: "planned", namespace }, spec: { jobs } });
+  await cluster.workflowFinished("planned");
+  const { message } = (await page.send("POST", "/api/action-preview/default/planned", {})).body;
+  const retry = (plan: string) => page.send("POST", "/api/actions/default/planned", { action: "Retry", plan });
+
+  expect(await retry(message.replace("(one)", "(two)"))).toMatchObject({ code: 409, body: { reason: "PlanChanged" } });
+  expect((await retry(message)).code).toBe(200);
+});

@@ -35,22 +35,44 @@ export async function apiRequest<T>(method: Method, path: string, body?: unknown
 
 /** Sends one request. @throws ApiError */
 export async function send<T>(method: Method, path: string, body?: unknown): Promise<T> {
+  const unreachable = (cause: unknown) => Promise.reject(new Error(whyUnreachable(method), { cause }));
   const response = await fetch(path, {
     method,
     headers: { [intentHeader]: "1", ...(body !== undefined && { "content-type": "application/json" }) },
     ...(body !== undefined && { body: JSON.stringify(body) }),
-  });
-  const text = await response.text();
+  }).catch(unreachable);
+  const text = await response.text().catch(unreachable);
   if (response.ok)
     return (response.headers.get("content-type")?.startsWith("application/json") ? JSON.parse(text) : text) as T;
   throw new ApiError(parseErrorResponse(text, response.status));
+}
+
+/** Browsers report only "Failed to fetch" or "Load failed". A request can have taken effect without a response. */
+const whyUnreachable = (method: Method): string =>
+  method === "GET"
+    ? "the console did not respond; check your connection, and that the console is running"
+    : "the console did not respond; check your connection, and whether the request took effect before you repeat it";
+
+/** Whether the same request can succeed later. */
+export const isTemporary = (error: unknown): boolean =>
+  !(error instanceof ApiError) || error.response.code === 429 || error.response.code >= 500;
+
+/** Returns why a request's inputs were rejected, by the name of the input. */
+export function inputErrors(error: unknown): ReadonlyMap<string, string> {
+  const causes = error instanceof ApiError ? (error.response.details?.causes ?? []) : [];
+  return new Map(
+    causes.flatMap(({ field = "", message = "" }) => {
+      const name = /^inputs[.[](.+?)\]?$/.exec(field)?.[1];
+      return name === undefined ? [] : [[name, message] as const];
+    }),
+  );
 }
 
 function parseErrorResponse(text: string, code: number): ErrorResponse {
   try {
     return JSON.parse(text) as ErrorResponse;
   } catch {
-    const message = `the console returned status ${code}`;
+    const message = `the console or a proxy in front of it returned status ${code}; try again in a moment`;
     return { apiVersion: "v1", kind: "Status", metadata: {}, status: "Failure", code, message };
   }
 }

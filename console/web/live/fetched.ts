@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { exponentialDelay } from "#util/backoff.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ApiError, apiRequest } from "../browser/api.ts";
+import { apiRequest, isTemporary } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 
 export interface Fetched<T> {
@@ -11,8 +12,8 @@ export interface Fetched<T> {
 /** Browsers open six connections to a host, and the user's actions need some of them. */
 const concurrency = 3;
 
-/** The pause before a request is repeated after a temporary error, in milliseconds. */
-const retryMs = 10_000;
+/** Returns the pause before a request is repeated after temporary errors, in milliseconds. */
+export const retryDelay = (failures: number): number => exponentialDelay(failures, 1000, 30_000);
 
 /**
  * Fetches each path once, in the given order, and keeps the responses for as long as the component is mounted.
@@ -22,7 +23,7 @@ const retryMs = 10_000;
 export function useFetched<T>(paths: readonly string[]): ReadonlyMap<string, Fetched<T>> {
   const [results, setResults] = useState<ReadonlyMap<string, Fetched<T>>>(new Map());
   const [retries, setRetries] = useState(0);
-  const { current: state } = useRef({ requested: new Set<string>(), active: 0 });
+  const { current: state } = useRef({ requested: new Set<string>(), failures: new Map<string, number>(), active: 0 });
   useEffect(() => {
     const next = [...new Set(paths)].filter((path) => !state.requested.has(path));
     for (const path of next.slice(0, concurrency - state.active)) {
@@ -39,7 +40,9 @@ export function useFetched<T>(paths: readonly string[]): ReadonlyMap<string, Fet
           done({ error: errorMessage(error) });
           if (!isTemporary(error)) return;
 
-          after(retryMs, () => {
+          const failures = (state.failures.get(path) ?? 0) + 1;
+          state.failures.set(path, failures);
+          after(retryDelay(failures), () => {
             state.requested.delete(path);
             setRetries((count) => count + 1);
           });
@@ -49,5 +52,3 @@ export function useFetched<T>(paths: readonly string[]): ReadonlyMap<string, Fet
   }, [paths.join(" "), results, retries]);
   return results;
 }
-
-const isTemporary = (error: unknown) => !(error instanceof ApiError) || [429, 502, 503].includes(error.response.code);

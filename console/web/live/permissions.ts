@@ -1,25 +1,19 @@
-import { useEffect, useState } from "preact/hooks";
 import type { Permissions } from "#console/protocol.ts";
-import { apiRequest, pathTo } from "../browser/api.ts";
+import { pathTo } from "../browser/api.ts";
+import { type Fetched, useFetched } from "./fetched.ts";
 
-const none: Permissions = { act: false, start: false };
+export const permissionsPath = (namespace = ""): string => pathTo("rights", namespace);
 
-/**
- * Returns what the user may do in a namespace. Until that is known, nothing is allowed. The API server enforces the
- * permissions in any case.
- */
-export function usePermissions(namespace: string): Permissions {
-  const [permissions, setPermissions] = useState(none);
-  useEffect(() => {
-    let isCancelled = false;
-    setPermissions(none);
-    apiRequest<Permissions>("GET", pathTo("rights", namespace)).then(
-      (response) => !isCancelled && setPermissions(response),
-      () => {},
-    );
-    return () => {
-      isCancelled = true;
-    };
-  }, [namespace]);
-  return permissions;
+/** A check that has failed denies nothing. The API server enforces the permissions in any case. */
+export const permissionsIn = (response: Fetched<Permissions> | undefined): Permissions | undefined =>
+  response && (response.value ?? { act: true, start: true });
+
+/** Returns what the user may do in a namespace, or undefined while that is loading. */
+export function useKnownPermissions(namespace: string): Permissions | undefined {
+  const path = permissionsPath(namespace);
+  return permissionsIn(useFetched<Permissions>([path]).get(path));
 }
+
+/** Returns which controls to offer in a namespace, which are none while the permissions are loading. */
+export const usePermissions = (namespace: string): Permissions =>
+  useKnownPermissions(namespace) ?? { act: false, start: false };

@@ -3,23 +3,51 @@ import { useRef } from "preact/hooks";
 import { lookupName } from "#api/archive/api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { ContinuationResponse } from "#console/protocol.ts";
 import { parseTime } from "#util/time.ts";
 import { pathTo } from "../browser/api.ts";
 import { withQuery } from "../model/paths.ts";
-import { scheduledAt } from "../model/run-grid.ts";
+import { byScheduledTime, scheduledAt } from "../model/run-grid.ts";
 import { type Fetched, useFetched } from "./fetched.ts";
 import { useObjects } from "./objects.ts";
 
+/** The maximum number of runs that are checked and offered for a Retry. */
+export const maxRuns = 100;
+
 export interface LatestRuns {
-  /** The runs that have no later run for the same scheduled time. */
-  readonly latest: readonly WorkflowRun[];
+  /** The runs whose work no later run has taken over, in the order of their scheduled times. */
+  readonly offered: readonly WorkflowRun[];
+  /** The number of runs that have a later run for the same scheduled time. */
   readonly supersededCount: number;
+  /** The number of runs that a later run has reused. */
+  readonly continuedCount: number;
+  /** The number of runs that exceed {@link maxRuns}. */
+  readonly olderCount: number;
   /** One error for each run that could not be checked. */
   readonly errors: readonly string[];
 }
 
+export const continuationPath = (run: WorkflowRun): string =>
+  pathTo("continuation", run.metadata.namespace ?? "", lookupName(run));
+
 /** Asks the server, because the filters of a page can hide the later run. Returns undefined while it is loading. */
 export function useLatestRuns(runs: readonly WorkflowRun[]): LatestRuns | undefined {
+  const found = useUnsupersededRuns(runs);
+  const candidates = found?.latest.toSorted(byScheduledTime).slice(-maxRuns) ?? [];
+  const responses = useFetched<ContinuationResponse>(candidates.map(continuationPath));
+  const checks = candidates.map((run) => responses.get(continuationPath(run)));
+  if (found === undefined || checks.includes(undefined)) return undefined;
+
+  return {
+    offered: candidates.filter((_, index) => checks[index]?.value !== undefined && !checks[index].value.run),
+    supersededCount: found.supersededCount,
+    continuedCount: checks.filter((check) => check?.value?.run).length,
+    olderCount: found.latest.length - candidates.length,
+    errors: [...found.errors, ...checks.flatMap((check) => check?.error ?? [])],
+  };
+}
+
+function useUnsupersededRuns(runs: readonly WorkflowRun[]) {
   const groups = [...Map.groupBy(runs, supersededPath)].map(([path, members]) => ({
     path: path && withQuery(path, { since: String(earliestTime(members)) }),
     members,

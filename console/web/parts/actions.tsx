@@ -59,13 +59,16 @@ export function confirmedVerbs(run: WorkflowRun, verbs: readonly Verb[], reason?
       ...verb,
       asksForReason: dialogs[verb.action].asksForReason,
       reason,
-      fields: <VerbFields verb={verb} />,
+      fields: () => <VerbFields verb={verb} />,
       ...(dialogs[verb.action].hasPreview && {
         overrides,
-        preview: (form) => post("action-preview", parametersOf(verb, "", form) ?? {}),
+        async preview(form) {
+          const message = await post("action-preview", parametersOf(verb, "", form) ?? {});
+          return { view: message, id: message };
+        },
       }),
-      perform: (message, form) =>
-        post("actions", { action: verb.action, parameters: parametersOf(verb, message, form) }),
+      perform: (message, form, plan) =>
+        post("actions", { action: verb.action, parameters: parametersOf(verb, message, form), plan }),
     }),
   );
 }

@@ -1,9 +1,18 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { planChangedReason } from "#console/confirmed-plan.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ApiError } from "../browser/api.ts";
-import type { Fetched } from "../live/fetched.ts";
+import { ApiError, inputErrors } from "../browser/api.ts";
+import { after } from "../browser/clock.ts";
+import { useHeldDialog } from "../browser/held-dialog.ts";
 import { type Choice, SplitButton } from "./split-button.tsx";
+
+/** The predicted effect of an action. */
+export interface Plan {
+  readonly view: ComponentChildren;
+  /** Sent with the action, so that the server rejects the action if its effect would be different. */
+  readonly id: string;
+}
 
 /** Something that the user can do after a confirmation. */
 export interface ConfirmedAction {
@@ -18,10 +27,10 @@ export interface ConfirmedAction {
   readonly asksForReason?: boolean;
   /** The reason that the dialog starts with. */
   readonly reason?: string | undefined;
-  /** Further fields of the dialog's form. */
-  readonly fields?: ComponentChildren;
-  /** Predicts the effect for the form's checkboxes. The user cannot confirm while it is loading. */
-  readonly preview?: (form: FormData) => Promise<ComponentChildren>;
+  /** Further fields of the dialog's form. They show the errors of inputs, which are given by name. */
+  readonly fields?: (errors: ReadonlyMap<string, string>) => ComponentChildren;
+  /** Predicts the effect for the form's values. The user cannot confirm while it is loading. */
+  readonly preview?: (form: FormData) => Promise<Plan>;
   /** Checkboxes that appear once the preview has failed with one of their reasons. */
   readonly overrides?: readonly {
     readonly name: string;
@@ -29,7 +38,7 @@ export interface ConfirmedAction {
     readonly reasons: readonly string[];
   }[];
   /** Sends the request. It may return a message about the result. */
-  readonly perform: (reason: string, form: FormData) => Promise<unknown>;
+  readonly perform: (reason: string, form: FormData, plan: string | undefined) => Promise<unknown>;
 }
 
 interface Props {
@@ -93,36 +102,41 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
   const result = useRef<string>(undefined);
   const [message, setMessage] = useState(action.reason ?? "");
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
-  const [values, setValues] = useState(() => new FormData());
-  const { effect, rejections } = usePreview(preview, values);
+  const [request, setRequest] = useState<PreviewRequest>(() => ({ form: new FormData(), delayMs: 0 }));
+  const { effect, rejections } = usePreview(preview, request);
   const offered = overrides.filter(({ reasons }) => reasons.some((reason) => rejections.includes(reason)));
-  const error = state.error ?? effect?.error;
+  const fieldErrors = inputErrors(effect?.error);
+  const previewError = effect?.error === undefined || fieldErrors.size > 0 ? undefined : errorMessage(effect.error);
   const change = ({ target, currentTarget }: Event) => {
-    // A text field changes when the user clicks the submit button, which another preview would disable.
-    if ((target as HTMLInputElement).type !== "checkbox") return;
+    const { name, type } = target as HTMLInputElement;
+    // The reason has no name, and no influence on the plan.
+    if (name === "") return;
 
-    setValues(new FormData(currentTarget as HTMLFormElement));
+    setRequest({ form: new FormData(currentTarget as HTMLFormElement), delayMs: type === "text" ? typingPauseMs : 0 });
     setState(({ busy }) => ({ busy }));
   };
 
+  useHeldDialog(state.busy);
   useEffect(() => dialog.current?.showModal(), []);
   // Closing the dialog, instead of removing it, returns the focus to the button that opened it.
   const close = () => dialog.current?.close();
   const submit = async (event: Event) => {
     event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
     setState({ busy: true });
     try {
-      const outcome = await perform(message, new FormData(event.currentTarget as HTMLFormElement));
+      const outcome = await perform(message, form, effect?.plan?.id);
       result.current = (typeof outcome === "string" && outcome) || `${label} succeeded`;
       close();
     } catch (error) {
       setState({ busy: false, error: errorMessage(error) });
+      if (reasonOf(error) === planChangedReason) setRequest({ form, delayMs: 0 });
     }
   };
 
   return (
     <dialog ref={dialog} onClose={() => onClose(result.current)} aria-label={`${label} ${subject}`}>
-      <form class="fields" onSubmit={submit} onChange={change}>
+      <form class="fields" onSubmit={submit} onInput={change}>
         <h2>
           {label} <small>{subject}</small>
         </h2>
@@ -133,30 +147,31 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
             <input value={message} maxLength={1024} onInput={({ currentTarget }) => setMessage(currentTarget.value)} />
           </label>
         )}
-        {fields}
+        {fields?.(fieldErrors)}
         {offered.map(({ name, label }) => (
           <label key={name} class="check">
             <input type="checkbox" name={name} /> {label}
           </label>
         ))}
-        {preview !== undefined && error === undefined && (
+        {preview !== undefined && effect?.error === undefined && (
           <div class="notice" aria-live="polite">
-            {effect?.value ?? "Checking what will run…"}
+            {effect?.plan?.view ?? "Checking what will run…"}
           </div>
         )}
-        {error !== undefined && (
+        {(previewError ?? state.error) !== undefined && (
           <p class="notice bad" role="alert">
-            {error}
+            {state.error ?? previewError}
           </p>
         )}
         <div class="buttons">
-          <button type="button" onClick={close}>
+          {/* A request that has been sent cannot be taken back. */}
+          <button type="button" onClick={close} disabled={state.busy}>
             {label.startsWith("Cancel") ? "Keep running" : "Cancel"}
           </button>
           <button
             type="submit"
             class={isDestructive ? "primary danger" : "primary"}
-            disabled={state.busy || effect === undefined}
+            disabled={state.busy || effect === undefined || isRejection(effect.error)}
           >
             {state.busy ? "Waiting for the result…" : label}
           </button>
@@ -166,25 +181,42 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
   );
 }
 
+/** The pause in typing after which the plan is requested again, in milliseconds. */
+const typingPauseMs = 300;
+
+const reasonOf = (error: unknown) => (error instanceof ApiError ? error.response.reason : undefined);
+
+/** After other errors, such as a missing permission to read, the user can still act without a plan. */
+const isRejection = (error: unknown) => error instanceof ApiError && [409, 422].includes(error.response.code);
+
+interface PreviewRequest {
+  readonly form: FormData;
+  readonly delayMs: number;
+}
+
+interface Effect {
+  readonly plan?: Plan;
+  readonly error?: unknown;
+}
+
 interface Preview {
-  /** Undefined until the preview for exactly these values has arrived. */
-  readonly effect: Fetched<ComponentChildren> | undefined;
+  /** Undefined until the response to exactly this request has arrived. */
+  readonly effect: Effect | undefined;
   /** The reasons with which any preview has failed. */
   readonly rejections: readonly unknown[];
 }
 
-function usePreview(preview: ConfirmedAction["preview"], values: FormData): Preview {
-  const [results, setResults] = useState<ReadonlyMap<FormData, Fetched<ComponentChildren>>>(new Map());
-  const [rejections, setRejections] = useState<readonly unknown[]>([]);
+function usePreview(preview: ConfirmedAction["preview"], request: PreviewRequest): Preview {
+  const [effects, setEffects] = useState<ReadonlyMap<PreviewRequest, Effect>>(new Map());
   useEffect(() => {
-    const done = (result: Fetched<ComponentChildren>) => setResults((before) => new Map(before).set(values, result));
-    preview?.(values).then(
-      (value) => done({ value }),
-      (error: unknown) => {
-        setRejections((before) => [...before, error instanceof ApiError && error.response.reason]);
-        done({ error: errorMessage(error) });
-      },
+    const done = (effect: Effect) => setEffects((before) => new Map(before).set(request, effect));
+    return after(request.delayMs, () =>
+      preview?.(request.form).then(
+        (plan) => done({ plan }),
+        (error: unknown) => done({ error }),
+      ),
     );
-  }, [values]);
-  return { effect: preview === undefined ? {} : results.get(values), rejections };
+  }, [request]);
+  const rejections = [...effects.values()].map(({ error }) => reasonOf(error));
+  return { effect: preview === undefined ? {} : effects.get(request), rejections };
 }

@@ -2,35 +2,35 @@ import { useId } from "preact/hooks";
 
 interface Props {
   readonly name: string;
+  /** The default is the name. */
+  readonly label?: string;
   readonly description: string | undefined;
   /** If set, the user chooses one of these values. */
   readonly options: readonly string[] | undefined;
   readonly preset: string;
   readonly required?: boolean;
   readonly isNumber?: boolean;
+  /** Why the value was rejected. */
+  readonly error?: string | undefined;
 }
 
 /** A form field with its description. */
-export function Field({ name, description, options, preset, required = false, isNumber = false }: Props) {
+export function Field(props: Props) {
+  const { name, label = name, description, options, preset, required = false, isNumber = false, error } = props;
   const id = useId();
+  const common = { id, name, ...(error !== undefined && { "aria-invalid": true, "aria-describedby": `${id}-error` }) };
   return (
     <div>
       <label for={id}>
-        {name} {description !== undefined && <small>{description}</small>}
+        {label} {description !== undefined && <small>{description}</small>}
       </label>
       {options === undefined && preset.includes("\n") ? (
         // An input would silently remove the line breaks.
-        <textarea id={id} name={name} rows={4} defaultValue={preset} required={required} />
+        <textarea {...common} rows={4} defaultValue={preset} required={required} />
       ) : options === undefined ? (
-        <input
-          id={id}
-          name={name}
-          defaultValue={preset}
-          required={required}
-          inputMode={isNumber ? "decimal" : "text"}
-        />
+        <input {...common} defaultValue={preset} required={required} inputMode={isNumber ? "decimal" : "text"} />
       ) : (
-        <select id={id} name={name} required={required && !options.includes("")}>
+        <select {...common} required={required && !options.includes("")}>
           {/* Browsers select the first option, which the user has not chosen. */}
           {!options.includes(preset) && (
             <option value="" selected>
@@ -43,6 +43,11 @@ export function Field({ name, description, options, preset, required = false, is
             </option>
           ))}
         </select>
+      )}
+      {error !== undefined && (
+        <div id={`${id}-error`} class="field-error" role="alert">
+          {error}
+        </div>
       )}
     </div>
   );

@@ -3,7 +3,9 @@ import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { apiRequest, pathTo } from "../browser/api.ts";
+import { useIsSettled } from "../browser/stray-clicks.ts";
 import { type Approval, useApprovals } from "../live/approvals.ts";
+import { useKnownPermissions } from "../live/permissions.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { DisplayStep } from "../model/steps.ts";
 import { approveWithDefaultsVerb, rejectVerb } from "../model/verbs.ts";
@@ -17,7 +19,7 @@ import { At } from "./time.tsx";
 /** More gates than this are folded, so that a matrix of gates does not fill the page. */
 const maxUnfolded = 4;
 
-type GatesProps = Omit<Props, "job" | "step" | "approval" | "isFirst">;
+type GatesProps = Omit<Props, "job" | "step" | "approval" | "isFirst" | "isSettled">;
 
 /** The gates that are waiting anywhere in a run, including those in called Workflows. */
 export function Gates(shared: GatesProps) {
@@ -27,9 +29,12 @@ export function Gates(shared: GatesProps) {
       .map((step) => ({ job, step, id: { run: job.owner, job: job.id, step: step.name } })),
   );
   const approvalOf = useApprovals(waiting.map(({ id }) => id));
+  const keys = waiting.map(({ job, step }) => `${job.path} ${step.path} ${step.startTime}`);
+  const isSettled = useIsSettled(keys.join("\n"));
   const gates = waiting.map(({ job, step, id }, index) => (
     <Gate
-      key={`${job.path} ${step.path} ${step.startTime}`}
+      key={keys[index]}
+      isSettled={isSettled}
       job={job}
       step={step}
       approval={approvalOf(id)}
@@ -60,12 +65,14 @@ interface Props {
   readonly summaries: StepReportsProps;
   readonly approval: Approval;
   readonly isFirst: boolean;
+  /** False just after gates have appeared or disappeared, which moves the cards. */
+  readonly isSettled: boolean;
   readonly mayAct: boolean;
   /** Whether the definitions of the jobs may still be on their way. */
   readonly isLoading: boolean;
 }
 
-function Gate({ job, step, jobs, inputs, summaries, approval, isFirst, mayAct, isLoading }: Props) {
+function Gate({ job, step, jobs, inputs, summaries, approval, isFirst, isSettled, mayAct, isLoading }: Props) {
   const { namespace = "", name } = job.owner.metadata;
   const { answers = {} } = step;
   const nodeFieldSelector = gateSelector(job.id, step);
@@ -94,17 +101,18 @@ function Gate({ job, step, jobs, inputs, summaries, approval, isFirst, mayAct, i
     }
   };
 
+  const [question, ...details] = (step.message ?? `${step.title} is waiting`).trim().split("\n");
   const where = `${job.label} › ${step.title}`;
   return (
     <section class="card gate" aria-label={`Gate ${where}`}>
       <div class="fields">
         <div>
-          <h2>{step.message ?? `${step.title} is waiting`}</h2>
+          <h2>{question}</h2>
           <small>{where}</small>
         </div>
-        {isDefined ? (
-          <Deadline job={job} step={step} />
-        ) : (
+        {details.length > 0 && <p class="details">{details.join("\n").replace(/^\n+/, "")}</p>}
+        <Deadline job={job} step={step} />
+        {!isDefined && (
           <p class="dim">
             {isLoading
               ? "Loading the gate's values…"
@@ -155,17 +163,30 @@ function Gate({ job, step, jobs, inputs, summaries, approval, isFirst, mayAct, i
               subject={where}
               reason={message}
             />
-            <button type="submit" form={formId} class="primary" disabled={state.busy || !isDefined || !isApprover}>
+            <button
+              type="submit"
+              form={formId}
+              class="primary"
+              disabled={state.busy || !isSettled || !isDefined || !isApprover}
+            >
               {state.busy ? "Waiting for the result…" : "Approve"}
             </button>
           </div>
         ) : (
-          <p class="dim">
-            You do not have permission to create WorkflowActions in {namespace}, so another user must open this gate.
-          </p>
+          <Denial namespace={namespace} />
         )}
       </div>
     </section>
+  );
+}
+
+/** The buttons are also absent while the permissions are loading, which is not a denial. */
+function Denial({ namespace }: { readonly namespace: string }) {
+  if (useKnownPermissions(namespace)?.act !== false) return null;
+  return (
+    <p class="dim">
+      You do not have permission to create WorkflowActions in {namespace}, so another user must open this gate.
+    </p>
   );
 }
 
@@ -184,7 +205,7 @@ function ApproverList({ step, approval: { approvers, isLoading } }: Pick<Props, 
 }
 
 /** Explains what happens if nobody approves a gate. */
-function Deadline({ job: { timesOutAt }, step: { gate, answers = {} } }: Pick<Props, "job" | "step">) {
+function Deadline({ job: { timesOutAt }, step: { gate, chart, answers = {} } }: Pick<Props, "job" | "step">) {
   const { deadline, restricted, needsAnswer } = gate ?? {};
   if (timesOutAt < (parseTime(deadline) ?? Number.POSITIVE_INFINITY)) {
     return (
@@ -201,6 +222,9 @@ function Deadline({ job: { timesOutAt }, step: { gate, answers = {} } }: Pick<Pr
   if (restricted || needsAnswer || values.some((value) => value.default === undefined)) {
     return <p>This gate fails on {time}, unless someone approves it.</p>;
   }
+
+  // The outcome depends on the gate's values, which only its definition lists.
+  if (chart !== "step-gate") return <p>This gate waits until {time}.</p>;
 
   return (
     <p>

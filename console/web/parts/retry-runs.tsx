@@ -1,21 +1,19 @@
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Permissions } from "#console/protocol.ts";
-import { pathTo } from "../browser/api.ts";
+import { useHeldDialog } from "../browser/held-dialog.ts";
 import { type Fetched, useFetched } from "../live/fetched.ts";
-import { type LatestRuns, useChangedTemplates, useLatestRuns } from "../live/retry-checks.ts";
+import { permissionsIn, permissionsPath } from "../live/permissions.ts";
+import { type LatestRuns, maxRuns, useChangedTemplates, useLatestRuns } from "../live/retry-checks.ts";
 import { type RetryResult, retryRun } from "../live/retry-run.ts";
 import { runPath } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
-import { byScheduledTime, runCount, scheduledAt } from "../model/run-grid.ts";
+import { runCount, scheduledAt } from "../model/run-grid.ts";
 import { localTime } from "../model/times.ts";
 import { parentOf } from "../model/verbs.ts";
 import { FailureLine } from "./failure-line.tsx";
 import { PhaseIcon } from "./phase.tsx";
-
-/** The maximum number of runs that the dialog offers. */
-const maxRuns = 100;
 
 interface Props {
   readonly runs: readonly WorkflowRun[];
@@ -27,9 +25,9 @@ export function RetryRuns({ runs }: Props) {
   const box = useRef<HTMLDivElement>(null);
   // A called run can only be retried with its caller.
   const failed = runs.filter((run) => run.status?.phase === "Failed" && parentOf(run) === undefined);
-  const permissionsPath = ({ metadata }: WorkflowRun) => pathTo("rights", metadata.namespace ?? "");
-  const permissions = useFetched<Permissions>([...new Set(failed.map(permissionsPath))]);
-  const allowed = failed.filter((run) => permissions.get(permissionsPath(run))?.value?.act === true);
+  const pathOf = ({ metadata }: WorkflowRun) => permissionsPath(metadata.namespace);
+  const permissions = useFetched<Permissions>([...new Set(failed.map(pathOf))]);
+  const allowed = failed.filter((run) => permissionsIn(permissions.get(pathOf(run)))?.act);
   const close = () => {
     setOpen(false);
     // The button that opened the dialog is removed with the last failed run.
@@ -73,7 +71,7 @@ interface StageProps extends Props {
 function Selection({ runs, onSubmit, onClose }: StageProps & { readonly onSubmit: (runs: WorkflowRun[]) => void }) {
   const [checked, setChecked] = useState<ReadonlySet<string>>(new Set());
   const found = useLatestRuns(runs);
-  const offered = found?.latest.toSorted(byScheduledTime).slice(-maxRuns) ?? [];
+  const offered = found?.offered ?? [];
   const changesOf = useChangedTemplates(offered);
   const selected = offered.filter(({ metadata }) => checked.has(metadata.uid));
   const isAll = selected.length === offered.length;
@@ -136,23 +134,26 @@ function Selection({ runs, onSubmit, onClose }: StageProps & { readonly onSubmit
   );
 }
 
-function OmittedRuns({ latest, supersededCount, errors }: LatestRuns) {
+function OmittedRuns({ offered, supersededCount, continuedCount, olderCount, errors }: LatestRuns) {
   return (
     <>
       {supersededCount > 0 && (
         <p class="notice">
           Left out {runCount(supersededCount)}, because a later run exists for the same scheduled time.
-          {latest.length + errors.length === 0 && " There is nothing to retry."}
         </p>
       )}
+      {continuedCount > 0 && (
+        <p class="notice">Left out {runCount(continuedCount)} that a later run has already continued.</p>
+      )}
+      {offered.length + olderCount + errors.length === 0 && <p>There is nothing to retry.</p>}
       {errors.length > 0 && (
         <p class="notice bad">
           Left out {runCount(errors.length)}, because the check for later runs failed: {errors[0]}
         </p>
       )}
-      {latest.length > maxRuns && (
+      {olderCount > 0 && (
         <p class="notice">
-          These are the latest {maxRuns} of {latest.length} failed runs. Use the filters to find the other runs.
+          Left out {runCount(olderCount)} before the latest {maxRuns}. Use the filters to find the other runs.
         </p>
       )}
     </>
@@ -216,20 +217,7 @@ function Progress({ runs, onClose }: StageProps) {
     return cancel;
   }, []);
   const isDone = results.length === runs.length;
-  // Closing the dialog early would hide which runs were retried.
-  const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key !== "Escape") return;
-
-    event.preventDefault();
-    cancel();
-  };
-
-  useLayoutEffect(() => {
-    if (isDone) return;
-
-    addEventListener("keydown", onKeyDown);
-    return () => removeEventListener("keydown", onKeyDown);
-  }, [isDone]);
+  useHeldDialog(!isDone, cancel);
   const counts = [...Map.groupBy(results, ({ outcome }) => outcome)].map(
     ([outcome, group]) => `${outcome}: ${group.length}.`,
   );

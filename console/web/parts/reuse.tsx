@@ -1,9 +1,10 @@
 import { lookupName } from "#api/archive/api.ts";
 import type { JobOrigin, PlannedJob, ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { describeSameSource, outdatedJobs, outdatedWarning } from "#api/workflows/reuse.ts";
+import { describeDroppedInputs, describeSameSource, outdatedJobs, outdatedWarning } from "#api/workflows/reuse.ts";
 import { isGithubRun, reuseCommand } from "#api/workflows/reuse-command.ts";
 import { isTrial } from "#api/workflows/trials.ts";
+import { confirmedParts } from "#console/confirmed-plan.ts";
 import type { StartRequest } from "#console/protocol.ts";
 import { listOf } from "#util/list-of.ts";
 import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
@@ -11,6 +12,7 @@ import { apiRequest, pathTo } from "../browser/api.ts";
 import { useObjects } from "../live/objects.ts";
 import { runPath } from "../model/paths.ts";
 import type { ConfirmedAction } from "./confirmed-actions.tsx";
+import { ContinueInputs, enteredInputs } from "./continue-inputs.tsx";
 
 interface RunProps {
   readonly run: WorkflowRun;
@@ -36,18 +38,27 @@ export function continueAction(run: WorkflowRun, route: (path: string) => void):
   const workflow = storedWorkflowOf(run);
   if (workflow === undefined || !canContinue(run)) return undefined;
 
-  const request: StartRequest = { reuse: lookupName(run) };
-  const post = <T,>(kind: string) => apiRequest<T>("POST", pathTo(kind, namespace, workflow), request);
+  const post = <T,>(kind: string, form: FormData, plan?: string) => {
+    const request: StartRequest = { reuse: lookupName(run), inputs: enteredInputs(form), ...(plan && { plan }) };
+    return apiRequest<T>("POST", pathTo(kind, namespace, workflow), request);
+  };
+
   return {
     label: "Continue with current code",
     hint: "New run that keeps the valid results",
     description: `A new run starts with the current version of Workflow ${workflow}, and with the inputs and the scheduled time of this run. It keeps the results that are still valid, and runs the other jobs.`,
-    preview: async () => (
-      <div class="reuse-plan">
-        <PlanDetails reuse={await post<ReuseStatus>("reuse-preview")} />
-      </div>
-    ),
-    perform: async () => route(runPath(namespace, (await post<{ name: string }>("start")).name)),
+    fields: (errors) => <ContinueInputs run={run} errors={errors} />,
+    async preview(form) {
+      const reuse = await post<ReuseStatus>("reuse-preview", form);
+      const view = (
+        <div class="reuse-plan">
+          <PlanDetails reuse={reuse} />
+        </div>
+      );
+      return { view, id: confirmedParts(reuse) };
+    },
+    perform: async (_, form, plan) =>
+      route(runPath(namespace, (await post<{ name: string }>("start", form, plan)).name)),
   };
 }
 
@@ -122,6 +133,11 @@ function PlanDetails({ reuse }: { readonly reuse: ReuseStatus }) {
         ))}
       </ul>
       {reuse.inheritedInputs && <p>Inherited inputs: {listOf(reuse.inheritedInputs, reuse.inheritedInputs.length)}</p>}
+      {reuse.droppedInputs && (
+        <p>
+          <strong>Warning:</strong> {describeDroppedInputs(reuse)}.
+        </p>
+      )}
       {reuse.sameSource && <p>{describeSameSource(reuse.name)}</p>}
       {changedFiles.length > 0 && <p>Changed files: {listOf(changedFiles, changedFiles.length)}</p>}
       <p class="dim">Secrets and images are not compared.</p>

@@ -1,8 +1,9 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowPermissions } from "#console/protocol.ts";
-import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { plainTriggers, type Schedule as ScheduleEntry } from "#workflows/plain/triggers.ts";
 import { apiRequest, pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";
+import { valueText } from "../model/titles.ts";
 import { ConfirmedActions } from "./confirmed-actions.tsx";
 import { At } from "./time.tsx";
 
@@ -25,6 +26,7 @@ export function Schedule({ workflow: { metadata, spec }, upcoming }: Props) {
   const { namespace = "", name, generation } = metadata;
   const path = pathTo("rights", namespace, "workflows", name);
   const mayChange = useFetched<WorkflowPermissions>([path]).get(path)?.value?.change;
+  const entries = plainTriggers(spec).schedule;
   const toggle = (index: number, suspend: boolean) => ({
     ...(suspend ? pause : resume),
     perform: () => apiRequest("POST", pathTo("workflows", namespace, name, "schedule"), { index, generation, suspend }),
@@ -32,14 +34,21 @@ export function Schedule({ workflow: { metadata, spec }, upcoming }: Props) {
   return (
     <section class="schedule" aria-label="Schedule">
       <h2>Next scheduled runs</h2>
-      {plainTriggers(spec).schedule.map(({ cron, timezone = "UTC", timeZone = timezone, suspend }, index) => (
-        <div key={index} class="head">
-          <span>
-            <code>{cron}</code> <span class="dim">{timeZone}</span> {suspend && <strong>paused</strong>}
-          </span>
-          {mayChange && <ConfirmedActions actions={[toggle(index, !suspend)]} subject={`${name} (${cron})`} />}
-        </div>
-      ))}
+      {entries.map((entry, index) => {
+        const { cron, suspend } = entry;
+        const isAmbiguous = entries.some((other) => other !== entry && other.cron === cron);
+        const details = [...(isAmbiguous ? [`entry ${index + 1}`] : []), ...detailsOf(entry)].join(", ");
+        return (
+          <div key={index} class="head">
+            <span>
+              <code>{cron}</code> <span class="dim">{details}</span> {suspend && <strong>paused</strong>}
+            </span>
+            {mayChange && (
+              <ConfirmedActions actions={[toggle(index, !suspend)]} subject={`${name} (${cron}, ${details})`} />
+            )}
+          </div>
+        );
+      })}
       {upcoming?.length === 0 && <p class="dim">No runs are scheduled.</p>}
       <ol>
         {upcoming?.map((time) => (
@@ -51,3 +60,8 @@ export function Schedule({ workflow: { metadata, spec }, upcoming }: Props) {
     </section>
   );
 }
+
+const detailsOf = ({ timezone = "UTC", timeZone = timezone, inputs = {} }: ScheduleEntry): string[] => [
+  timeZone,
+  ...Object.entries(inputs).map(([name, value]) => `${name}=${valueText(value)}`),
+];

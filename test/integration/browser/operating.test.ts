@@ -49,6 +49,7 @@ test("a gate states what happens at its deadline, and cannot be approved before 
   await page.reload();
   expect(await button(card("optional"), "Approve").isDisabled()).toBe(true);
   expect(await page.getByText("opens automatically").count()).toBe(0);
+  await card("optional").getByText("waits until").waitFor();
   failure.resolve();
   await button(card("optional"), "Approve with defaults").click();
   await button(page.getByRole("dialog"), "Approve with defaults").click();
