@@ -10,10 +10,10 @@ import type { Clock, Random } from "#system/ports.ts";
 import { planChangedMessage, planChangedReason } from "../confirmed-plan.ts";
 import type { ErrorResponse } from "../protocol.ts";
 import { ActionRequest, ActionResult, GateApproval, Permissions, PreviewRequest } from "../schemas.ts";
-import { previewAction } from "./action-preview.ts";
 import type { CallerOf } from "./authentication.ts";
 import { gateApprovals } from "./gate-approvals.ts";
 import { isCallerAllowed } from "./permissions.ts";
+import { previewAction } from "./preview-routes.ts";
 
 interface Ports {
   readonly clock: Clock;

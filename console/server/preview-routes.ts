@@ -1,18 +1,21 @@
-import { Type } from "@sinclair/typebox";
+import { type Static, Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { isFromArchive } from "#api/archive/api.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { Closed, Text } from "#api/schema/contract.ts";
 import { describeOutcome } from "#api/workflows/continuation.ts";
 import { readChangedTemplates, readRevision } from "#controllers/workflow-run/actions/changed-templates.ts";
+import { previewRetry, previewSkip } from "#controllers/workflow-run/actions/preview-retry.ts";
+import { readRetryTarget } from "#controllers/workflow-run/actions/read-retry-target.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { findContinuation } from "#kube/find-continuation.ts";
+import type { Client } from "#kube/resource.ts";
+import { failure, StatusError } from "#kube/transport.ts";
 import { findRuns } from "#kube/workflow-history.ts";
 import { addRoute } from "#process/routes.ts";
 import type { Clock } from "#system/ports.ts";
 import { supersededRuns } from "#workflows/schedules/backfill.ts";
 import { ContinuationResponse, PreviewRequest } from "../schemas.ts";
-import { previewAction } from "./action-preview.ts";
 import type { CallerOf } from "./authentication.ts";
 
 const maxTime = Date.parse("9999-12-31T23:59:59Z");
@@ -101,4 +104,18 @@ export function addPreviewRoutes(app: FastifyInstance, callerOf: CallerOf, clock
       return supersededRuns(runs).map(({ metadata }) => metadata.uid);
     },
   );
+}
+
+/** Describes the effect of a Retry, or of a Skip if `skip` is set. @throws StatusError 409 if it would be rejected */
+export async function previewAction(
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  { retry = {}, skip }: Static<typeof PreviewRequest>,
+  client: Client,
+  now: number,
+): Promise<string> {
+  const target = await readRetryTarget(name, retry, { client, namespace });
+  const result = skip ? previewSkip(target, skip, now) : previewRetry(target, retry, now);
+  const { outcome, reason = "Conflict", message = "" } = result;
+  if (outcome === "Failed") throw new StatusError(failure(409, reason, message));
+  return message;
 }
