@@ -53,7 +53,7 @@ test("a JSON patch whose test fails is rejected and changes nothing", async () =
     code: 422,
     reason: "Invalid",
     message: "the server rejected our request due to an error in our request",
-    details: { causes: [{ message: "testing path /spec/color value failed" }] },
+    details: { causes: [{ message: "Test operation failed" }] },
   });
   expect(await api.get(ref)).toEqual(object);
 });
@@ -135,7 +135,7 @@ const rejected: Record<string, { type: string; body: unknown; code: number; mess
     type: "application/json-patch+json",
     body: {},
     code: 400,
-    message: "error decoding patch: a JSON patch must be an array",
+    message: "error decoding patch: Patch sequence must be an array",
   },
   "a merge patch that takes the kind away": {
     type: "application/merge-patch+json",

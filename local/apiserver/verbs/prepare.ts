@@ -119,7 +119,7 @@ export function applyMutation(
     admissionRequest(request, oldObject ? "UPDATE" : "CREATE", { object: draft, oldObject }, warnings),
   );
   const apply = (changes: readonly object[]) => {
-    if (changes.length > 0) Object.assign(draft, applyJsonPatch(structuredClone(draft), parseJsonPatch(changes)));
+    if (changes.length > 0) Object.assign(draft, applyJsonPatch(draft, parseJsonPatch(changes)));
   };
 
   return patch instanceof Promise ? patch.then(apply) : apply(patch);
