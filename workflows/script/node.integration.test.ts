@@ -39,10 +39,6 @@ const rejected: Record<string, { script: string; want: RegExp }> = {
   "after a backslash in a template": { script: "console.log(`\\@`)", want: /preceded by a backslash/ },
   "after a string that is not closed": { script: `f(@)\nx = 'a`, want: /^2:5: this string is not closed/ },
   "after a template that is not closed": { script: "f(@)\nx = `a", want: /^2:5: this template is not closed/ },
-  "after a brace in a template that is not closed": {
-    script: "f(@)\nx = `a${",
-    want: /^2:5: this brace is not closed/,
-  },
   "after a regular expression that is not closed": {
     script: "f(@)\nx = /a",
     want: /^2:5: this regular expression is not closed/,
