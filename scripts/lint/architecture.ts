@@ -71,7 +71,7 @@ const watching = {
 
 /** Packages that a pure layer may use; other layers may use any dependency. */
 const packages: Readonly<Record<string, readonly string[]>> = {
-  util: ["node:crypto", "yaml"],
+  util: ["node:crypto", "yaml", "@exodus/bytes"],
   api: ["@sinclair/typebox", "node:crypto", "node:zlib"],
   machines: ["xstate"],
 };

@@ -1,5 +1,6 @@
 /** What the agent knows about the files of a project. */
 import { createHash } from "node:crypto";
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { showBytes, type TreeLimits } from "#stores/artifact-limits.ts";
 import { sha256 } from "#util/hash.ts";
 import { InstallFailedError } from "./errors.ts";
@@ -64,7 +65,8 @@ export class ProjectReader {
     }
 
     hashes.set(path, hash.digest("base64"));
-    if (chunks !== undefined) texts.set(path, decode(Buffer.concat(chunks)));
+    // In PowerShell, `pip freeze > requirements.txt` writes UTF-16, which pip accepts.
+    if (chunks !== undefined) texts.set(path, legacyHookDecode(Buffer.concat(chunks)));
   }
 
   #keepsText({ path, sizeBytes }: ProjectEntry): boolean {
@@ -81,9 +83,6 @@ export class ProjectReader {
     return this.#total[kind] <= 2 * maxTotalBytes;
   }
 }
-
-/** In PowerShell, `pip freeze > requirements.txt` writes UTF-16, which pip accepts. */
-const decode = (bytes: Buffer): string => new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes);
 
 /**
  * Returns the text of a file that describes dependencies, or undefined if the file does not exist.

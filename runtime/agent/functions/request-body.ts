@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { charsetOf, encodingOf } from "#util/charset.ts";
+import { decodeText } from "#util/text-file.ts";
 import { CallFailedError, type FunctionCall } from "./call.ts";
 
 const textTypes = /^\s*(?:text\/|(?:application\/json|[^;]*\+json)\s*(?:;|$))/i;
@@ -18,18 +19,11 @@ export function utf8Body({ body, contentType = "application/json" }: FunctionCal
     throw new CallFailedError("InvalidInput", `the charset "${charset}" in Content-Type is not supported; send UTF-8`);
   }
 
-  const encoding = (declared.startsWith("utf-") ? utf16ByMark(body) : undefined) ?? declared;
-  if (encoding === "utf-8" && isUtf8(body)) return body;
+  if (declared === "utf-8" && isUtf8(body)) return body;
 
-  try {
-    return Buffer.from(new TextDecoder(encoding, { fatal: true }).decode(body));
-  } catch {
-    const advice = "specify its charset in Content-Type, or send it as application/octet-stream";
-    throw new CallFailedError("InvalidInput", `the body is not valid ${charset ?? encoding}; ${advice}`);
-  }
-}
+  const text = decodeText(body, declared);
+  if (text !== undefined) return Buffer.from(text);
 
-function utf16ByMark([first, second]: Uint8Array): string | undefined {
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  return first === 0xfe && second === 0xff ? "utf-16be" : undefined;
+  const advice = "specify its charset in Content-Type, or send it as application/octet-stream";
+  throw new CallFailedError("InvalidInput", `the body is not valid ${charset ?? declared}; ${advice}`);
 }
