@@ -173,6 +173,11 @@ export class SimNode {
         sourceReads: new SourceReads(async () => pod.createWatcher()),
         store,
         savedWorkspaces: store?.workspaces,
+        installationStore: store && {
+          entries: store.installations,
+          holds: store.installationHolds,
+          budgetBytes: flags.installationBudgetBytes,
+        },
         directorySize: async (path) => ({ bytes: this.bytesOf(path), entries: 0 }),
         git: changingRepository(proc.guard("files", pod.files), () =>
           Math.max(...cluster.objects(workflowRuns).map(({ status }) => status?.attempt ?? 1)),

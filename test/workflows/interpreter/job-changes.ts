@@ -84,10 +84,21 @@ function changedFiles(old: StoredRun, current: StoredRun): string[] | undefined 
   return before && after && Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path]);
 }
 
-/** Sources and ConfigMaps are compared on the Runtime of a job that reads them, and gates need no Runtime. */
-export function needsComparison(old: StoredRun, version: Version): boolean {
+/** Whether the record of a job names packages. The simulated store never evicts them. */
+function hasUsedPackages({ program, run: { workflow, jobs } }: Version, id: string): boolean {
+  const [job, result] = [workflow.jobs[id], jobs.get(id)];
+  if (job === undefined || result === undefined) return false;
+
+  const isInstalledByCall = usedBy(program, job).some((used) => (used as Partial<WorkflowSpec>).source?.install);
+  const isInstalled = job.uses ? isInstalledByCall : workflow.source?.install && job.source === undefined;
+  return Boolean(isInstalled) && (result.instances ?? [result]).some(({ opened }) => opened !== undefined);
+}
+
+/** Sources, ConfigMaps and packages are compared on the Runtime of a job that reads them, and gates need no Runtime. */
+export function needsComparison(earlier: Version, version: Version): boolean {
+  const old = earlier.run;
   const { source, jobs } = version.run.workflow;
-  if (Object.keys(jobs).some((id) => readsConfigMap(version, id))) return true;
+  if (Object.keys(jobs).some((id) => readsConfigMap(version, id) || hasUsedPackages(earlier, id))) return true;
 
   const readers = Object.values(jobs).filter((job) => getsSource(job) && !hasOnlyGates(job));
   return Boolean(changedFiles(old, version.run)?.length) && (source?.git !== undefined || readers.length > 0);

@@ -80,7 +80,7 @@ export function* followPlan(state: RunState, run: StoredRun, earlier: EarlierRun
     if (isFetchUnfinished(run)) return "the source was not fetched";
     // A Retry that repeats only the fetch leaves no job to decide about.
     if (hasNoJobLeft(run)) return undefined;
-    if (needsComparison(earlier.run, { program, run }) && !run.plan.hasComparison) {
+    if (needsComparison(earlier, { program, run }) && !run.plan.hasComparison) {
       yield canStartWork(state);
       yield anyOf(isStopping, time.latency(state.arePodsReplaced() ? 24 : 8));
       if (isStopping()) return undefined;
