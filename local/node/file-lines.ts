@@ -13,6 +13,10 @@ interface OpenFile {
   readonly spans: RunSpans;
 }
 
+/** A user who truncates a log to free disk space moves all later lines. */
+const validSpans = ({ descriptor, size, spans }: OpenFile): RunSpans | undefined =>
+  fstatSync(descriptor).size === size ? spans : undefined;
+
 /**
  * Log files that stay open for appending until {@link close} is called. A full file is rotated and the oldest file is
  * removed, which bounds the disk space of a log.
@@ -34,7 +38,8 @@ export class FileLines implements LineFiles {
   }
 
   spansOf(path: string): RunSpans | undefined {
-    return this.#open.get(path)?.spans;
+    const file = this.#open.get(path);
+    return file && validSpans(file);
   }
 
   releaseBelow(directory: string): void {
@@ -60,13 +65,14 @@ export class FileLines implements LineFiles {
     return file;
   }
 
-  #rotate(path: string, { descriptor, start, spans }: OpenFile): OpenFile {
-    closeSync(descriptor);
+  #rotate(path: string, file: OpenFile): OpenFile {
+    const spans = validSpans(file);
+    closeSync(file.descriptor);
     this.#open.delete(path);
-    renameSync(path, rotatedPath(path, start));
+    renameSync(path, rotatedPath(path, file.start));
     const next = this.#openFile(path, spans);
     for (const old of logSegments(path).slice(0, -this.#limits.files)) rmSync(old.path, { force: true });
-    spans.forgetBefore(logSegments(path)[0]?.start ?? 0);
+    next.spans.forgetBefore(logSegments(path)[0]?.start ?? 0);
     return next;
   }
 }
