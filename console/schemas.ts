@@ -132,7 +132,7 @@ const ErrorExample = Type.Object({
   item: Text("The start of the item."),
   message: Text("The item's error."),
   stderr: Text("The end of the item's standard error."),
-  stdout: Text("The end of the item's standard output."),
+  stdout: Type.Optional(Text("The end of the item's standard output.")),
   files: Type.Optional(Count("The number of files that the item left, if there are any.")),
 });
 

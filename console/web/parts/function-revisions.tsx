@@ -3,6 +3,7 @@ import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts"
 import { revisionState } from "#sdk/functions/summary.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { apiRequest, pathTo } from "../browser/api.ts";
+import { useHeldDialog } from "../browser/held-dialog.ts";
 import { Phase } from "./phase.tsx";
 import { type Column, Rows } from "./table.tsx";
 import { Ago } from "./time.tsx";
@@ -21,6 +22,7 @@ export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; 
   const [state, setState] = useState<{ readonly revision?: number; readonly busy?: boolean; readonly error?: string }>(
     {},
   );
+  useHeldDialog(state.busy === true);
   const confirm = (revision: number) => {
     setState({ revision });
     dialog.current?.showModal();
@@ -31,6 +33,7 @@ export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; 
     setState({ ...state, busy: true });
     try {
       await apiRequest("POST", pathTo("rollback", namespace, name), { revision: state.revision });
+      setState(state);
       dialog.current?.close();
       // The button that opened the dialog is about to disappear.
       section.current?.focus();
@@ -82,7 +85,7 @@ export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; 
             </p>
           )}
           <div class="buttons">
-            <button type="button" onClick={() => dialog.current?.close()}>
+            <button type="button" disabled={state.busy} onClick={() => dialog.current?.close()}>
               Cancel
             </button>
             <button type="submit" class="primary" disabled={state.busy}>

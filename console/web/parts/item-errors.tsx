@@ -44,7 +44,7 @@ export function FailedItems({ namespace, batch, errors: { value, error }, failed
           <summary>
             <strong>{itemCount(count)}</strong> <code>{message}</code>
           </summary>
-          {examples.map(({ index, item, message: exampleMessage, stderr, stdout }) => (
+          {examples.map(({ index, item, message: exampleMessage, stderr, stdout = "" }) => (
             <div key={index}>
               <span class="dim">Item {index}:</span> <code>{item}</code>
               <pre>{stderr.trim() === "" ? exampleMessage : stderr}</pre>
