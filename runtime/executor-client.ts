@@ -194,8 +194,6 @@ export interface ExecutorHealth {
   readonly bootId: string;
   /** When the executor started; milliseconds since the epoch. */
   readonly bootTime: number;
-  /** Whether it runs operations of sessions. */
-  readonly operations?: boolean;
   /**
    * The owners that may still have processes. See {@link ExecuteRequest.backgroundOwner}. Absent if the executor never
    * keeps any.

@@ -157,7 +157,6 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       message: problem ?? "",
       bootId,
       bootTime,
-      operations: true,
       backgroundOwners: liveOwnersOnly ? background.liveOwners(socketPath) : background.owners,
       openAttempts: executions.openAttempts,
       ...memoryHealth,

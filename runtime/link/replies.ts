@@ -60,7 +60,6 @@ const Health = Closed({
   message: Text,
   bootId: Text,
   bootTime: Time,
-  operations: Type.Optional(Flag),
   backgroundOwners: Type.Optional(Type.Array(Text)),
   openAttempts: Type.Optional(Type.Array(Closed(id))),
   oomGroup: Type.Optional(Flag),

@@ -108,7 +108,6 @@ export class SimulatedExecutor implements ExecutorClient {
       ...this.#health,
       bootId: this.#bootId,
       bootTime: this.#bootTime,
-      operations: true,
     }));
   }
 

@@ -68,7 +68,6 @@ async function identify(context: InstallContext, wanted: WantedPython): Promise<
   const failed = (problem: string) =>
     new InstallFailedError(`could not install the dependencies on Runtime ${deps.self.runtime}: ${problem}`);
   const health = await new ExecutorCalls(deps, signal).retry((executor) => executor.health(signal));
-  if (!health.operations) throw failed("its executor does not support operations; use the built-in executor");
 
   // In the project, a shim of pyenv or asdf would obey .python-version, and fail if that version is missing.
   const { isSuccess, how, stdout } = await new InstallCommands(context, "identify").run({
