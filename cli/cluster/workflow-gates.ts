@@ -58,10 +58,12 @@ export async function gateOutputs(gate: Gate, context: Pick<GateContext, "client
   return Object.entries((await gateSpec(gate, context))?.outputs ?? {});
 }
 
-function approversText({ run, job, step }: Gate, approvers: Approvers | undefined): string {
+const gateStatus = ({ run, job, step }: Gate) =>
+  run.status?.jobs?.[job]?.steps?.find(({ name }) => name === step)?.gate;
+
+function approversText(gate: Gate, approvers: Approvers | undefined): string {
   const anyone = "anyone who may create WorkflowActions";
-  const status = run.status?.jobs?.[job]?.steps?.find(({ name }) => name === step);
-  if (!status?.gate?.restricted) return anyone;
+  if (!gateStatus(gate)?.restricted) return anyone;
   if (approvers === undefined) return "restricted, but the definition of the gate could not be read";
 
   const { users = [], groups = [], excludeSubmitter } = approvers;
@@ -77,6 +79,7 @@ export async function describeGate(
   flags: readonly string[] = [],
 ): Promise<string[]> {
   const { run, selector, label, message } = gate;
+  const deadline = gateStatus(gate)?.deadline;
   // Without the Workflow, the command is still useful, because a Resume reports which required output is missing.
   const spec = await gateSpec(gate, context).catch(() => undefined);
   const outputs = Object.entries(spec?.outputs ?? {});
@@ -88,6 +91,7 @@ export async function describeGate(
   return [
     `${label} is waiting for approval${message && message !== defaultGateMessage ? `: ${message}` : ""}`,
     `  Approvers: ${approversText(gate, spec?.approvers)}`,
+    ...(deadline === undefined ? [] : [`  Deadline: ${deadline}`]),
     ...outputs.flatMap(([name, { options, default: fallback }]) => {
       const note = fallback === undefined ? "" : ` (default: ${fallback})`;
       if (options !== undefined) return [`  The output ${name} must be one of: ${options.join(", ")}${note}`];
