@@ -38,7 +38,7 @@ def parse_documents(content: bytes) -> Iterator[Any]:
 class _LimitedLoader(yaml.SafeLoader):
     _nodes = 0
 
-    def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
+    def compose_node(self, parent: yaml.Node | None, index: Any) -> yaml.Node:
         self._nodes += 1
         if self._nodes > MAX_WRITTEN_NODES:
             raise ValueError(f"the file has more than {MAX_WRITTEN_NODES:,} values; split it into several files")
