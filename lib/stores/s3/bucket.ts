@@ -72,18 +72,20 @@ export class Bucket {
     return upload(deps, this.prefix + path, source, limits);
   }
 
-  /**
-   * Asks the server to store a small object only if the path is free. Returns false if the server reports another
-   * object or a concurrent write.
-   */
-  async create(path: string, content: Uint8Array, signal: AbortSignal | undefined): Promise<boolean> {
+  /** Asks the server to store a small object only if the path is free. `Busy` stands for a concurrent write. */
+  async create(
+    path: string,
+    content: Uint8Array,
+    signal: AbortSignal | undefined,
+  ): Promise<"Created" | "Exists" | "Busy"> {
     const command = new PutObjectCommand({ ...this.#at(path), Body: content, IfNoneMatch: "*" });
     try {
       await this.#client.send(command, signal && { abortSignal: signal });
-      return true;
+      return "Created";
     } catch (error) {
       signal?.throwIfAborted();
-      if (httpCodeOf(error) === 412 || httpCodeOf(error) === 409) return false;
+      if (httpCodeOf(error) === 412) return "Exists";
+      if (httpCodeOf(error) === 409) return "Busy";
       throw storeError(error, this.#spec);
     }
   }

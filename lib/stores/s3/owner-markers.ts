@@ -48,7 +48,7 @@ export class OwnerMarkers {
     const create = () => this.#bucket.create(path, content, limits.signal);
     const isNew = !this.#claimed.has(runUid);
     this.#claimed.set(runUid, true);
-    if (isNew && (await this.#keepsExisting) && (await create())) return;
+    if (isNew && (await this.#keepsExisting) && (await create()) === "Created") return;
     if (await this.has(runUid)) return;
 
     // This needs no condition, because nobody else knows the UID of a Run that has stored nothing.
@@ -59,7 +59,7 @@ export class OwnerMarkers {
 
     // Try the condition where it can do no harm: on the marker that was just written, with the same content.
     this.#keepsExisting ??= create().then(
-      (wasReplaced) => !wasReplaced,
+      (result) => result === "Exists",
       () => false,
     );
     await this.#keepsExisting;
