@@ -62,6 +62,7 @@ test("rare causes and unread items are counted, and do not hide a frequent cause
 });
 
 const make = "make: *** [Makefile:2: all] Error 1";
+const recursive = `compilation terminated.\nmake[2]: *** [a.o] Error 1\nmake[1]: *** [all] Error 2\n${make}`;
 
 test.each([
   ["psycopg2", thrown("a", "No module named 's3fs'"), thrown("b", "No module named 'psycopg2'")],
@@ -73,6 +74,8 @@ test.each([
     exited("a", { stdout: "no compiler", stderr: make }),
     exited("b", { stdout: "disk full", stderr: make }),
   ],
+  ["libfoo 3", exited("a", { stderr: `needs libfoo 2\n${make}` }), exited("b", { stderr: `needs libfoo 3\n${make}` })],
+  ["bar.h", exited("a", { stderr: `no foo.h\n${recursive}` }), exited("b", { stderr: `no bar.h\n${recursive}` })],
   ["Error: b", exited("x", { stdout: "Error: a", stderr: "bye" }), exited("y", { stdout: "Error: b", stderr: "bye" })],
 ])("the different cause %s is shown", (cause, first, second) => {
   expect(summaryOf([first, first, second]).groups).toMatchObject([

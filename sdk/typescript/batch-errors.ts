@@ -6,7 +6,7 @@ import { findErrors } from "#api/logs/error-finder.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { resultPages } from "./batches/results.ts";
 import type { ClientContext } from "./context.ts";
-import { distinguishingLine, type InstanceError, instanceError, sameErrorAs } from "./error-pattern.ts";
+import { distinguishingLine, type InstanceError, instanceError, makeError, sameErrorAs } from "./error-pattern.ts";
 import { cut } from "./text.ts";
 
 const maxGroups = 20;
@@ -46,9 +46,6 @@ export interface BatchErrors {
   /** The number of failed items that are in no group, because their cause is rare or their result was not read. */
   readonly others: number;
 }
-
-/** `make` only reports that a command has failed, and that command may have explained why on standard output. */
-const makeError = /^\S*make(\[\d+\])?: \*\*\* /;
 
 function messageOf({ error, stdout = "", stderr = "" }: ItemResult): string {
   if (error?.reason !== "ExitNonZero") return error?.message ?? "";

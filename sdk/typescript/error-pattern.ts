@@ -14,7 +14,11 @@ export interface InstanceError {
   readonly values: ReadonlyMap<string, string>;
 }
 
+/** `make` only reports that a command has failed. That command has explained why in the lines before. */
+export const makeError = /^\S*make(\[\d+\])?: \*\*\* /;
+
 const maxLines = 4;
+const maxMakeLevels = 8;
 const maxValues = 200;
 const maxDepth = 5;
 
@@ -24,7 +28,7 @@ const maxDepth = 5;
  */
 export function instanceError(text: string, output: string, values: unknown): InstanceError {
   const lastLines = lastLinesOf(output);
-  const compared = [withoutCircumstances(text), ...lastLines.map(comparedLine)].join("\n");
+  const compared = [withoutCircumstances(text), ...lastLines.map(comparerOf(lastLines))].join("\n");
   const spellings = leavesOf(values, "", 0)
     .slice(0, maxValues)
     .flatMap(([path, value]): [string, string][] => [
@@ -43,11 +47,13 @@ function leavesOf(value: unknown, path: string, depth: number): [path: string, v
 
 function lastLinesOf(output: string): string[] {
   const traces = new StackTraceFilter();
-  return output
+  const lines = output
     .split("\n")
     .map((line) => withoutColors(line).trimEnd())
-    .flatMap((line) => (line === "" || /^\s+at \S/.test(line) ? [] : (traces.read(line)?.text.trim() ?? [])))
-    .slice(-maxLines);
+    .flatMap((line) => (line === "" || /^\s+at \S/.test(line) ? [] : (traces.read(line)?.text.trim() ?? [])));
+  // A recursive `make` reports the failure once for each level.
+  const reports = Math.max(0, lines.slice(-maxMakeLevels).filter((line) => makeError.test(line)).length - 1);
+  return lines.slice(-maxLines - reports);
 }
 
 /** Where and when an instance ran, and what it measured. These differ even if the same instance runs twice. */
@@ -71,6 +77,10 @@ function comparedLine(line: string): string {
   const text = withoutCircumstances(line);
   return looksLikeError(line) || /error|fail|status|code|HTTP/i.test(line) ? text : withoutCounts(text);
 }
+
+/** Before the report of `make`, any line can be the cause. */
+const comparerOf = (lines: readonly string[]): ((line: string) => string) =>
+  lines.some((line) => makeError.test(line)) ? withoutCircumstances : comparedLine;
 
 /** A part of an error, with the paths of the instance's values that are equal to it. */
 type Part = readonly [text: string, paths: readonly string[]];
@@ -119,6 +129,7 @@ export function distinguishingLine(error: InstanceError, all: readonly InstanceE
   const ending = ({ lastLines }: InstanceError) => withoutCounts(lastLines.at(-1) ?? "");
   const ownEnding = ending(error);
   const similar = all.filter((other) => other !== error && ending(other) === ownEnding);
-  const isShared = (line: string) => similar.every((other) => other.compared.includes(comparedLine(line)));
+  const compare = comparerOf(error.lastLines);
+  const isShared = (line: string) => similar.every((other) => other.compared.includes(compare(line)));
   return error.lastLines.slice(0, -1).findLast((line) => !error.text.includes(line) && !isShared(line));
 }
