@@ -54,8 +54,13 @@ export function addStartRoutes(
       const { client } = await callerOf(request);
       const run = await newRun(request.params, request.body, client);
       const { reuse, plan } = request.body;
-      if (reuse !== undefined && plan !== undefined && confirmedParts(await planOf(run, reuse, client)) !== plan)
-        throw new StatusError(failure(409, planChangedReason, planChangedMessage));
+      if (reuse !== undefined && plan !== undefined) {
+        // Planning can take many seconds, in which somebody can deploy.
+        const generation = async () => (await client.of(workflows).get(request.params)).metadata.generation;
+        const planned = await generation();
+        if (confirmedParts(await planOf(run, reuse, client)) !== plan || (await generation()) !== planned)
+          throw new StatusError(failure(409, planChangedReason, planChangedMessage));
+      }
 
       const created = await client.of(workflowRuns).create(run, { fieldValidation: "Strict" });
       return { name: created.metadata.name };
