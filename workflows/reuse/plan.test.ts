@@ -167,8 +167,8 @@ test.each<[string, JobSpec, string]>([
 
 test.each([
   [["a", "b"], kept],
-  [["a"], "Run: its packages are not in the artifact store, so their versions can change"],
-  [undefined, "Run: its packages are not in the artifact store, so their versions can change"],
+  [["a"], "Run: its packages were not found in the artifact store, so their versions can change"],
+  [undefined, "Run: its packages were not found in the artifact store, so their versions can change"],
 ])("if the store has the installations %j, a job that used a and b is planned as %j", (installations, train) => {
   const results = { train: { ...unrecorded, reads: { installations: ["a", "b"] } } };
   expect(plan({ results, files: { files: [], installations } })).toMatchObject({ train });

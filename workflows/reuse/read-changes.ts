@@ -87,7 +87,7 @@ function packageChanges(job: JobPlan, work: readonly JobStatus[], pair: RunPair)
   const isStored = installationsOf(work).every((hash) => pair.source.installations?.includes(hash));
   return isStored
     ? []
-    : [{ subject, message: "its packages are not in the artifact store, so their versions can change" }];
+    : [{ subject, message: "its packages were not found in the artifact store, so their versions can change" }];
 }
 
 /** A called Workflow can compute the names of its Runtimes, so every Runtime counts for it. */

@@ -3,7 +3,7 @@
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { Reads } from "#api/kinds/reads.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { configMapHash, configMapKeyOf, readsField, uniteConfigMaps } from "#api/runs/reads.ts";
+import { configMapHash, configMapKeyOf, installationHash, readsField, uniteConfigMaps } from "#api/runs/reads.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import type { AgentDeps } from "../deps.ts";
@@ -48,5 +48,8 @@ export async function readsOf({ sourceReads }: AgentDeps, attempt: ObservedAttem
   if (run.spec.install !== undefined)
     await (packageFiles === undefined ? sourceReads?.abandon(owner) : sourceReads?.add(owner, packageFiles));
 
-  return readsField(initialInputOf(run.spec) && sourceReads?.recordOf(owner), configMaps, [...installations]);
+  // A restarted agent does not know from which installations a running program got its packages.
+  const isUnknown = run.spec.install !== undefined && packageFiles === undefined && installations.size === 0;
+  const hashes = isUnknown ? [installationHash(undefined)] : [...installations];
+  return readsField(initialInputOf(run.spec) && sourceReads?.recordOf(owner), configMaps, hashes);
 }
