@@ -10,6 +10,7 @@ import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { AttemptLog } from "../logs/attempt-log.ts";
 import type { SharingReview } from "../sharing/review.ts";
 import type { Workspaces } from "../storage/workspaces.ts";
+import type { MissingAdvice } from "../tasks/missing-name.ts";
 import { layoutOf } from "./prepare.ts";
 
 /** What an attempt needs from its agent. */
@@ -49,7 +50,7 @@ export class Attempt {
   /** When the outcome was known, in milliseconds since the epoch. It is written together with the result. */
   endedAt: number | undefined;
   /** Explains which packages were left out. It is lost when the agent restarts. */
-  missingCommandAdvice: ((name: string) => string | undefined) | undefined;
+  missingCommandAdvice: MissingAdvice | undefined;
   /** Set when the program of a Run with `shared` has ended. */
   sharing: SharingReview | undefined;
   /** After an agent restart, resolves when the log masks the tokens that the program already has. */

@@ -2,6 +2,7 @@ import type { RunInstall } from "#api/kinds/run.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import type { ProgramEnvironment } from "#runtime/references/environment.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { MissingAdvice } from "../tasks/missing-name.ts";
 import type { ProjectSource } from "./source.ts";
 
 /** An attempt of a task or a function that needs the packages of its project. */
@@ -39,7 +40,7 @@ export interface Provided {
   readonly env?: Readonly<Record<string, string>>;
   readonly platformEnv?: Readonly<Record<string, string>>;
   /** What to tell the user if the program does not find a command. */
-  readonly missingCommandAdvice?: ((name: string) => string | undefined) | undefined;
+  readonly missingCommandAdvice?: MissingAdvice | undefined;
 }
 
 /** Leaves a copy of packages out of the request's disk limit. */

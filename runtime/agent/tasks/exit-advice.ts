@@ -33,8 +33,9 @@ function tmpHint({ run }: Attempt, log: RunLog): string | undefined {
 }
 
 function missingHint({ missingCommandAdvice }: Attempt, log: RunLog): string | undefined {
-  const name = missingCommandAdvice && missingName(log.stderrTail());
-  return name && missingCommandAdvice?.(name);
+  const stderr = log.stderrTail();
+  const name = missingCommandAdvice && missingName(stderr);
+  return name && missingCommandAdvice?.(name, stderr.includes("No module named"));
 }
 
 async function gitHint({ deps }: AttemptContext, { run, layout }: Attempt, log: RunLog): Promise<string | undefined> {

@@ -1,3 +1,6 @@
+/** Returns undefined unless the project explains why a command or a Python module is missing. */
+export type MissingAdvice = (name: string, isModule?: boolean) => string | undefined;
+
 const reports = [
   /([\w.-]+): (?:command )?not found$/m,
   /Failed to spawn: `([\w.-]+)`/,

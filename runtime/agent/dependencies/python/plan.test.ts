@@ -154,6 +154,7 @@ test("the advice for a missing name depends on that name", () => {
   expect(leftOut("tally")).toContain('"-e ."');
   expect(planOf({ "pyproject.toml": project }).leftOut("uv")).toContain("[tool.uv]");
   expect(leftOut("ffmpeg")).toBeUndefined();
+  expect(leftOut("test")).toBeUndefined();
   expect(planOf({ "pyproject.toml": pyproject }).leftOut("tally")).toBeUndefined();
 });
 

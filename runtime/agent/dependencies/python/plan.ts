@@ -1,5 +1,6 @@
 /** Decides which tool installs a Python project. This module is pure. */
 import { posix } from "node:path";
+import type { MissingAdvice } from "../../tasks/missing-name.ts";
 import { at, stringsOf } from "../documents.ts";
 import { InstallFailedError } from "../errors.ts";
 import { textOf } from "../project.ts";
@@ -35,8 +36,8 @@ import { visibleFiles, wholeSourceNote } from "./visible-files.ts";
 
 export interface Planned extends PythonPlan, RunnerPlan {
   /** What to tell the user if a command is missing, with and without the default groups. */
-  readonly leftOut: (name: string) => string | undefined;
-  readonly leftOutOfDefaults?: (name: string) => string | undefined;
+  readonly leftOut: MissingAdvice;
+  readonly leftOutOfDefaults?: MissingAdvice;
 }
 
 /** Plans an environment without packages, for a source that has no dependency file. */
@@ -52,7 +53,7 @@ export function planEmpty({ project }: PlanRequest): Planned {
     own,
     pipOptions: [],
     notes: [notice],
-    leftOut: () => notice,
+    leftOut: (_name, isModule) => (isModule ? notice : undefined),
   };
 }
 

@@ -126,7 +126,8 @@ export function leftOutAdvice(target: Target, missing: string): string | undefin
   // A command or a module usually has the name of its package, or a part of that name.
   function lists(field: "groups" | "extras", name: string): boolean {
     const listed = entries[field].get(name) ?? at(pipfile, name === "dev" ? "dev-packages" : name) ?? [];
-    return JSON.stringify(listed).toLowerCase().replaceAll("_", "-").includes(packageName(missing));
+    const words = (text: string) => `-${text.toLowerCase().replace(/[^a-z\d]+/g, "-")}-`;
+    return words(JSON.stringify(listed)).includes(words(missing));
   }
 
   const parts = (["groups", "extras"] as const).flatMap((field) => {
