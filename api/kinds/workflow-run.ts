@@ -702,7 +702,7 @@ export const WorkflowRunStatus = Type.Object(
     jobResults: Type.Optional(
       Type.String({
         description:
-          "Number of successful jobs, total number of jobs, and the jobs that failed or were cancelled, for example `1/4, 3 failed`. Only set if a job failed or was cancelled.",
+          "Number of successful jobs, total number of jobs, and the jobs that failed, were rejected at a gate or were cancelled, for example `1/4, 3 failed`. Only set if there is such a job.",
         maxLength: 64,
       }),
     ),

@@ -1666,7 +1666,7 @@ spec:
                   type: string
                   maxLength: 16
                 jobResults:
-                  description: Number of successful jobs, total number of jobs, and the jobs that failed or were cancelled, for example `1/4, 3 failed`. Only set if a job failed or was cancelled.
+                  description: Number of successful jobs, total number of jobs, and the jobs that failed, were rejected at a gate or were cancelled, for example `1/4, 3 failed`. Only set if there is such a job.
                   type: string
                   maxLength: 64
                 jobCounts:
