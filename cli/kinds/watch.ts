@@ -1,3 +1,4 @@
+import stringWidth from "fast-string-width";
 import type { Run } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { isTerminal } from "#api/runs/spec.ts";
@@ -9,7 +10,7 @@ import { byAge } from "../cluster/list-table.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { type Format, show, tableCells } from "../output/format.ts";
 import { writeAs } from "../output/human-readable.ts";
-import { tableLines } from "../output/table.ts";
+import { pad, tableLines } from "../output/table.ts";
 import { hidesEnded, isFiltered, isInvisible, type Selection } from "./filters.ts";
 import type { CliKind, VerbFlags } from "./types.ts";
 
@@ -73,7 +74,7 @@ function printer(format: Format, flags: VerbFlags, { env, clock }: ClusterContex
     const { headers, rows } = tableCells(objects, options, format.wide);
     const before = last?.kind === kind ? last.widest : undefined;
     const widest = rows.reduce(
-      (longest, row) => longest.map((cell, at) => cell.padEnd(row[at]?.length ?? 0)),
+      (longest, row) => longest.map((cell, at) => pad(cell, stringWidth(row[at] ?? ""))),
       before ?? headers,
     );
     last = { kind, widest };

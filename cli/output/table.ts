@@ -1,3 +1,4 @@
+import stringWidth from "fast-string-width";
 import { cut } from "#sdk/text.ts";
 
 type Cells = readonly string[];
@@ -8,14 +9,17 @@ export function tableLines(headers: Cells, rows: readonly Cells[], gap = 3): str
   const widths = headers.map((_, column) => widthOf(lines, column));
   return lines.map((cells) =>
     cells
-      .map((cell, column) => (column === cells.length - 1 ? cell : cell.padEnd(widths[column] ?? 0)))
+      .map((cell, column) => (column === cells.length - 1 ? cell : pad(cell, widths[column] ?? 0)))
       .join(" ".repeat(gap))
       .trimEnd(),
   );
 }
 
+/** Like `padEnd`, but counts terminal columns. */
+export const pad = (cell: string, width: number): string => cell + " ".repeat(Math.max(0, width - stringWidth(cell)));
+
 const widthOf = (lines: readonly Cells[], column: number): number =>
-  lines.reduce((longest, cells) => Math.max(longest, cells[column]?.length ?? 0), 0);
+  lines.reduce((longest, cells) => Math.max(longest, stringWidth(cells[column] ?? "")), 0);
 
 const narrowGap = 2;
 /** A column is not shortened below this width. */
@@ -31,7 +35,7 @@ const leastUseful = ["WORKFLOW", "POD", "JOBS", "PROGRESS"];
  */
 export function fittedTableLines(headers: Cells, rows: readonly Cells[], width = Number.POSITIVE_INFINITY): string[] {
   const fullTable = tableLines(headers, rows);
-  if (fullTable.every((line) => line.length <= width)) return fullTable;
+  if (fullTable.every((line) => stringWidth(line) <= width)) return fullTable;
 
   const lines = [headers, ...rows];
   const allColumns = headers.map((header, index) => ({ header, index, width: widthOf(lines, index) }));

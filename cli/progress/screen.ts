@@ -1,4 +1,4 @@
-import { stripVTControlCharacters } from "node:util";
+import stringWidth from "fast-string-width";
 import { printableLines } from "#sdk/text.ts";
 import type { Output } from "../environment.ts";
 
@@ -8,7 +8,7 @@ import type { Output } from "../environment.ts";
  */
 export class Screen {
   readonly #out: Output;
-  /** The visible lengths of the lines that are currently drawn. */
+  /** The widths of the lines that are currently drawn. */
   #drawn: number[] = [];
 
   constructor(out: Output) {
@@ -24,7 +24,7 @@ export class Screen {
     const below = printableLines(lines.map((line) => `${line}\n`).join(""), this.#out.color);
     // Write bytes, because the text contains cursor movements.
     this.#out.write(Buffer.from(`${this.#erase()}${above}${below}`));
-    this.#drawn = lines.map((line) => [...stripVTControlCharacters(line)].length);
+    this.#drawn = lines.map((line) => stringWidth(line));
   }
 
   /**

@@ -1,5 +1,7 @@
 /** Helpers for terminal text. */
 
+import stringWidth from "fast-string-width";
+
 /** A text style. */
 export type Paint = keyof typeof codes;
 
@@ -56,11 +58,17 @@ const escapes: ReadonlyMap<string, string> = new Map([
   ["\t", "\\t"],
 ]);
 
-/** Truncates text to the given width, and marks the cut with `…`. */
+/** Truncates text to the given number of terminal columns, and marks the cut with `…`. */
 export function cut(text: string, width: number): string {
-  const characters = [...text];
-  if (characters.length <= width) return text;
-  return width < 1 ? "" : `${characters.slice(0, width - 1).join("")}…`;
+  if (stringWidth(text) <= width) return text;
+
+  let used = 0;
+  for (const { segment, index } of new Intl.Segmenter().segment(text)) {
+    used += stringWidth(segment);
+    if (used >= width) return width < 1 ? "" : `${text.slice(0, index)}…`;
+  }
+
+  return text;
 }
 
 export { size } from "#util/text.ts";
