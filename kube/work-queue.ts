@@ -1,6 +1,6 @@
+import TinyQueue from "tinyqueue";
 import type { Cancel, Clock, Random } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
-import { Heap } from "#util/heap.ts";
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
@@ -50,6 +50,9 @@ interface Position {
   readonly priority: number;
 }
 
+const byPriority = (a: Position, b: Position): number => b.priority - a.priority || a.order - b.order;
+const byDue = (a: Position, b: Position): number => a.due - b.due || a.order - b.order;
+
 /** Checks whether a heap position is still current. Old positions stay in the heap when an item is moved or removed. */
 const isValid =
   (items: ReadonlyMap<string, Item>) =>
@@ -75,10 +78,8 @@ export class WorkQueue {
   readonly #items = new Map<string, Item>();
   readonly #processing = new Set<string>();
   readonly #failures = new Map<string, number>();
-  readonly #ready = new Heap<Position>(
-    (a, b) => a.priority > b.priority || (a.priority === b.priority && a.order < b.order),
-  );
-  readonly #delayed = new Heap<Position>((a, b) => a.due < b.due || (a.due === b.due && a.order < b.order));
+  #ready = new TinyQueue<Position>([], byPriority);
+  #delayed = new TinyQueue<Position>([], byDue);
   readonly #waiters: ((key: string | undefined) => void)[] = [];
   readonly #drains: (() => void)[] = [];
   #order = 0;
@@ -211,7 +212,9 @@ export class WorkQueue {
     if (item.due > this.#clock.monotonic()) {
       item.state = "delayed";
       this.#delayed.push(position);
-      if (this.#delayed.size > 2 * this.#items.size + 64) this.#delayed.retain(isValid(this.#items));
+      if (this.#delayed.length > 2 * this.#items.size + 64) {
+        this.#delayed = new TinyQueue(this.#delayed.data.filter(isValid(this.#items)), byDue);
+      }
 
       this.#armTimer();
       return;
@@ -220,7 +223,9 @@ export class WorkQueue {
     item.state = "ready";
     this.#depth++;
     this.#ready.push(position);
-    if (this.#ready.size > 2 * this.#depth + 64) this.#ready.retain(isValid(this.#items));
+    if (this.#ready.length > 2 * this.#depth + 64) {
+      this.#ready = new TinyQueue(this.#ready.data.filter(isValid(this.#items)), byPriority);
+    }
 
     const waiter = this.#waiters.shift();
     if (waiter !== undefined) waiter(this.#takeReady()?.key);
@@ -298,7 +303,7 @@ export class WorkQueue {
       this.#items.delete(item.key);
     }
 
-    this.#delayed.clear();
+    this.#delayed = new TinyQueue([], byDue);
     this.#failures.clear();
     for (const waiter of this.#waiters.splice(0)) waiter(undefined);
   }

@@ -1,9 +1,11 @@
-import { Heap } from "#util/heap.ts";
+import TinyQueue from "tinyqueue";
 
 interface Position {
   readonly key: string;
   readonly due: number;
 }
+
+const byDue = (a: Position, b: Position): number => a.due - b.due;
 
 /**
  * A set of keys, each with a due time. Setting, deleting and taking are O(log n). Outdated heap entries are skipped
@@ -11,7 +13,7 @@ interface Position {
  */
 export class DueSet {
   readonly #due = new Map<string, number>();
-  readonly #heap = new Heap<Position>((a, b) => a.due < b.due);
+  #heap = new TinyQueue<Position>([], byDue);
 
   get size(): number {
     return this.#due.size;
@@ -27,7 +29,10 @@ export class DueSet {
 
     this.#due.set(key, due);
     this.#heap.push({ key, due });
-    if (this.#heap.size > 2 * this.#due.size + 64) this.#heap.retain((position) => this.#isValid(position));
+    if (this.#heap.length <= 2 * this.#due.size + 64) return;
+
+    const valid = this.#heap.data.filter((position) => this.#isValid(position));
+    this.#heap = new TinyQueue(valid, byDue);
   }
 
   delete(key: string): void {

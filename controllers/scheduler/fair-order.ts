@@ -1,4 +1,4 @@
-import { Heap } from "#util/heap.ts";
+import TinyQueue from "tinyqueue";
 import type { Share, Turn } from "./shares.ts";
 import { isBefore, type Workload } from "./workload.ts";
 
@@ -68,7 +68,7 @@ export class FairOrder<T extends Queued> {
 /**
  * Deleted items stay in a heap until they reach the top. The heap is rebuilt when they far outnumber the other items.
  */
-const needsRebuild = (heap: { readonly size: number }, live: number): boolean => heap.size > 2 * live + 64;
+const needsRebuild = (heap: { readonly length: number }, live: number): boolean => heap.length > 2 * live + 64;
 
 interface Member<V> {
   readonly turn: Turn;
@@ -77,14 +77,14 @@ interface Member<V> {
   position: number;
 }
 
+const byTurn = <V>(a: Member<V>, b: Member<V>): number => b.turn.priority - a.turn.priority || a.position - b.position;
+
 /**
  * Values in the order of their turns. Positions only increase, so it is enough to correct one when it reaches the top.
  */
 class Rotation<V> {
   readonly #members = new Map<Turn, Member<V>>();
-  readonly #heap = new Heap<Member<V>>((a, b) =>
-    a.turn.priority === b.turn.priority ? a.position < b.position : a.turn.priority > b.turn.priority,
-  );
+  #heap = new TinyQueue<Member<V>>([], byTurn);
 
   get size(): number {
     return this.#members.size;
@@ -103,12 +103,12 @@ class Rotation<V> {
 
   delete(turn: Turn): void {
     this.#members.delete(turn);
-    if (needsRebuild(this.#heap, this.size)) this.#heap.retain((member) => this.#has(member));
+    if (needsRebuild(this.#heap, this.size)) this.#heap = new TinyQueue([...this.#members.values()], byTurn);
   }
 
   first(): V | undefined {
     for (let top = this.#heap.peek(); top !== undefined; top = this.#heap.peek()) {
-      const isMember = this.#has(top);
+      const isMember = this.#members.get(top.turn) === top;
       if (isMember && top.position === top.turn.position) return top.value;
 
       this.#heap.pop();
@@ -118,16 +118,14 @@ class Rotation<V> {
 
     return undefined;
   }
-
-  #has(member: Member<V>): boolean {
-    return this.#members.get(member.turn) === member;
-  }
 }
+
+const byAge = (a: Queued, b: Queued): number => (isBefore(a.run, b.run) ? -1 : 1);
 
 /** The Runs of one share. */
 class OldestFirst<T extends Queued> {
   readonly #members = new Set<T>();
-  readonly #heap = new Heap<T>((a, b) => isBefore(a.run, b.run));
+  #heap = new TinyQueue<T>([], byAge);
 
   get size(): number {
     return this.#members.size;
@@ -143,8 +141,7 @@ class OldestFirst<T extends Queued> {
     if (!needsRebuild(this.#heap, this.size)) return;
 
     // An item that was deleted and added again is in the heap twice, so filtering the heap would not be enough.
-    this.#heap.clear();
-    for (const member of this.#members) this.#heap.push(member);
+    this.#heap = new TinyQueue([...this.#members], byAge);
   }
 
   first(): T | undefined {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
+import TinyQueue from "tinyqueue";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Heap } from "#util/heap.ts";
 import { maxOvertaken } from "./placement.ts";
 import { Queue } from "./queue.ts";
 import { makePod, makeRun, makeWorkload, makeWorkspace, type RunOptions } from "./testing/builders.ts";
@@ -150,7 +150,7 @@ test.each<[string, (i: number) => RunOptions]>([
     const pod = new OnePod();
     pod.submit("r", backlog, options);
     const before = { ...pod.cluster.counters };
-    const spies = (["push", "pop", "peek"] as const).map((method) => vi.spyOn(Heap.prototype, method));
+    const spies = (["push", "pop", "peek"] as const).map((method) => vi.spyOn(TinyQueue.prototype, method));
     expect(pod.finish(50)).toHaveLength(50);
     const heapOperations = spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0);
     vi.restoreAllMocks();

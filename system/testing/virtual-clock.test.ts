@@ -1,6 +1,4 @@
-import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Heap } from "#util/heap.ts";
 import { systemClock, systemRandom } from "../adapters.ts";
 import { sleep } from "../ports.ts";
 import { seededRandom } from "./seeded-random.ts";
@@ -97,19 +95,6 @@ test("sleep ends with its signal and leaves no timer", async () => {
   await sleeping;
   expect(clock.pending).toBe(0);
   await sleep(clock, 1000, stop.signal);
-});
-
-test("the heap returns elements in order, even after some were dropped", () => {
-  fc.assert(
-    fc.property(fc.array(fc.integer()), (numbers) => {
-      const heap = new Heap<number>((a, b) => a < b);
-      for (const n of numbers) heap.push(n);
-      heap.retain((n) => n % 3 !== 0);
-      const popped: number[] = [];
-      while (heap.size > 0) popped.push(heap.pop() ?? Number.NaN);
-      expect(popped).toEqual(numbers.filter((n) => n % 3 !== 0).sort((a, b) => a - b));
-    }),
-  );
 });
 
 test("the same seed gives the same numbers and another seed gives different ones, all in [0, 1)", () => {

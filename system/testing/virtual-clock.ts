@@ -3,7 +3,7 @@
  * `setImmediate`.
  */
 import { setImmediate as turn } from "node:timers/promises";
-import { Heap } from "#util/heap.ts";
+import TinyQueue from "tinyqueue";
 import type { Cancel, Clock } from "../ports.ts";
 
 interface Timer {
@@ -12,6 +12,8 @@ interface Timer {
   readonly fn: () => void;
   cancelled: boolean;
 }
+
+const byDue = (a: Timer, b: Timer): number => a.due - b.due || a.order - b.order;
 
 /**
  * A clock that moves only when a test advances it. Timers fire in order of their due time, then of their creation, so
@@ -27,7 +29,7 @@ export class VirtualClock implements Clock {
   #offset: number;
   #order = 0;
   #cancelled = 0;
-  readonly #timers = new Heap<Timer>((a, b) => a.due < b.due || (a.due === b.due && a.order < b.order));
+  #timers = new TinyQueue<Timer>([], byDue);
 
   /** @param start the initial wall-clock time. Defaults to 2026-01-01T00:00:00Z. */
   constructor(start = 1_767_225_600_000) {
@@ -51,8 +53,9 @@ export class VirtualClock implements Clock {
       timer.cancelled = true;
       this.#cancelled++;
       // Most timers are deadlines that are cancelled long before they are due, and they must not pile up.
-      if (this.#cancelled > 1000 && this.#cancelled * 2 > this.#timers.size) {
-        this.#timers.retain((one) => !one.cancelled);
+      if (this.#cancelled > 1000 && this.#cancelled * 2 > this.#timers.length) {
+        const active = this.#timers.data.filter((one) => !one.cancelled);
+        this.#timers = new TinyQueue(active, byDue);
         this.#cancelled = 0;
       }
     };
@@ -60,7 +63,7 @@ export class VirtualClock implements Clock {
 
   /** The number of pending timers. */
   get pending(): number {
-    return this.#timers.size - this.#cancelled;
+    return this.#timers.length - this.#cancelled;
   }
 
   /** Returns the wall-clock time of the next timer, or undefined if no timer is pending. */
