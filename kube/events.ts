@@ -3,8 +3,8 @@ import { type Event, events } from "#kube/builtin.ts";
 import type { Recorder } from "#kube/recorder.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { isNotFound, isTransient, StatusError } from "#kube/transport.ts";
-import { backoff } from "#system/backoff.ts";
 import { sleep } from "#system/ports.ts";
+import { backoff } from "#util/backoff.ts";
 import { timestamp } from "#util/time.ts";
 
 export interface RecorderOptions extends KubeDeps {

@@ -1,8 +1,8 @@
 import { type KubeObject, keyOf, type WatchEvent } from "#api/meta.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isGone, SilentStreamError, StatusError, TransportError } from "#kube/transport.ts";
-import { backoff } from "#system/backoff.ts";
 import { type Clock, type Logger, type Random, sleep } from "#system/ports.ts";
+import { backoff } from "#util/backoff.ts";
 
 /** The store that a reflector writes to. {@link Cache} implements it. */
 export interface ReflectorStore<T extends KubeObject> {

@@ -2,8 +2,8 @@ import type { KubeObject, WatchEvent } from "#api/meta.ts";
 import type { Client, ObjectRef, ResourceType } from "#kube/resource.ts";
 import { userWatchSeconds } from "#kube/silence.ts";
 import { isGone, isTransient, StatusError } from "#kube/transport.ts";
-import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
+import { backoff } from "#util/backoff.ts";
 
 /** The delay before reopening a watch, in milliseconds. It doubles from the initial value up to the maximum. */
 const initialBackoffMs = 100;

@@ -5,3 +5,11 @@
 export function exponentialDelay(failures: number, firstMs: number, maxMs: number): number {
   return Math.min(maxMs, firstMs * 2 ** Math.min(Math.max(0, failures - 1), 40));
 }
+
+/**
+ * Returns {@link exponentialDelay} with a jitter of 50% to 150%, so that clients that failed together do not retry
+ * together.
+ */
+export function backoff(failures: number, firstMs: number, maxMs: number, random: { next(): number }): number {
+  return exponentialDelay(failures, firstMs, maxMs) * (0.5 + random.next());
+}

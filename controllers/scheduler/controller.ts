@@ -1,6 +1,6 @@
 import type { StatusError, TransportError } from "#kube/transport.ts";
-import { backoff } from "#system/backoff.ts";
 import type { Cancel } from "#system/ports.ts";
+import { backoff } from "#util/backoff.ts";
 import { type CacheDeps, createCaches, objectsOf } from "./caches.ts";
 import { Engine } from "./engine.ts";
 import type { Plugins } from "./framework.ts";

@@ -1,7 +1,7 @@
 import { objectKey } from "#api/meta.ts";
 import { SilentStreamError } from "#kube/transport.ts";
-import { backoff } from "#system/backoff.ts";
 import { type BasePorts, type Cancel, sleep } from "#system/ports.ts";
+import { backoff } from "#util/backoff.ts";
 import { PodGoneError, type PodId } from "../logs/ports.ts";
 import { Wakeup } from "../logs/wakeup.ts";
 import { Backlog, type Chunk, type Reader } from "./backlog.ts";

@@ -1,7 +1,7 @@
 import { StatusError, TransportError } from "#kube/transport.ts";
 import { isNoAgent } from "#sdk/logs/await-agent.ts";
-import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
+import { backoff } from "#util/backoff.ts";
 
 const initialBackoffMs = 100;
 const maxBackoffMs = 5000;

@@ -1,7 +1,7 @@
 import type { LogGroup, LogItem, LogSnapshot } from "#api/logs/api.ts";
 import { isTransient, SilentStreamError, StatusError } from "#kube/transport.ts";
-import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
+import { backoff } from "#util/backoff.ts";
 
 /** The initial and maximum delay before reopening the stream, in milliseconds. The delay doubles each time. */
 const initialBackoffMs = 100;

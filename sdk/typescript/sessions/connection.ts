@@ -9,8 +9,8 @@ import {
   sessionCloseCodes,
 } from "#api/sessions/api.ts";
 import { type MessageSocket, SocketClosedError, StatusError, TransportError } from "#kube/transport.ts";
-import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
+import { backoff } from "#util/backoff.ts";
 import { OperationFailedError, SessionEndedError } from "./errors.ts";
 import { startHeartbeat } from "./heartbeat.ts";
 import { RemoteOperation } from "./remote-operation.ts";
