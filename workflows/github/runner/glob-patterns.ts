@@ -1,7 +1,7 @@
 /** The file patterns of `hashFiles()`, caches and artifacts. */
 
+import { Minimatch, minimatch } from "minimatch";
 import { isInside } from "#util/paths.ts";
-import { StepError } from "./step-error.ts";
 
 export interface GlobBase {
   /** The directory that relative patterns start from. */
@@ -10,13 +10,12 @@ export interface GlobBase {
   readonly home: string;
 }
 
-/** A literal name, a name with wildcards, or any number of directories. */
-type Segment = string | RegExp | typeof anyDepth;
-const anyDepth = Symbol("**");
+/** The syntax of GitHub's `@actions/glob`. File names are compared without Unicode normalization. */
+const syntax = { dot: true, nobrace: true, noext: true, normalize: false, platform: "linux" } as const;
 
 export interface Pattern {
   readonly excludes: boolean;
-  readonly segments: readonly Segment[];
+  readonly matcher: Minimatch;
   readonly onlyDirectories: boolean;
 }
 
@@ -28,89 +27,51 @@ export function parsePatterns(text: string, base: GlobBase, descendants = true):
     .flatMap((line) => {
       const path = line.replace(/^[!\s]+/, "");
       const excludes = (line.slice(0, line.length - path.length).split("!").length - 1) % 2 === 1;
-      const segments = segmentsOf(path, base);
-      const pattern = { excludes, segments, onlyDirectories: path.endsWith("/") };
-      const below = { excludes, segments: [...segments, /^/, anyDepth] satisfies Segment[], onlyDirectories: false };
-      return descendants ? [pattern, below] : [pattern];
+      const patternOf = (glob: string, onlyDirectories: boolean) => ({
+        excludes,
+        matcher: new Minimatch(absolute(glob, base), syntax),
+        onlyDirectories,
+      });
+      const pattern = patternOf(path, path.endsWith("/"));
+      return descendants ? [pattern, patternOf(`${path || "."}/*/**`, false)] : [pattern];
     });
 }
 
-function segmentsOf(path: string, { workspace, home }: GlobBase): Segment[] {
+function absolute(path: string, { workspace, home }: GlobBase): string {
   const isInHome = path === "~" || path.startsWith("~/");
-  const segments: Segment[] = path.startsWith("/") ? [] : namesOf(isInHome ? home : workspace);
-
-  // The dots can be escaped, so compare the parsed segment.
-  for (const segment of namesOf(isInHome ? path.slice(1) : path).map(segmentOf)) {
-    if (segment === "..") segments.pop();
-    else if (segment !== ".") segments.push(segment);
+  const names = path.startsWith("/") ? [] : namesOf(minimatch.escape(isInHome ? home : workspace));
+  for (const name of namesOf(isInHome ? path.slice(1) : path)) {
+    // The dots can be escaped.
+    const literal = minimatch.unescape(name);
+    if (literal === "..") names.pop();
+    else if (literal !== ".") names.push(name);
   }
 
-  return segments;
+  return `/${names.join("/")}`;
 }
 
 const namesOf = (path: string): string[] => path.split("/").filter((name) => name !== "");
 
-function segmentOf(name: string): Segment {
-  if (name === "**") return anyDepth;
-
-  const parts = name.match(/\\.|\[[!^]?\]?[^\]]*\]|\*+|./gs) ?? [];
-  const isWildcard = (part: string) => /^(\*|\?|\[.)/s.test(part);
-  const literal = (part: string) => part.replace(/^\\(?=.)/s, "");
-  if (!parts.some(isWildcard)) return parts.map(literal).join("");
-
-  const source = parts.map((part) => {
-    if (!isWildcard(part)) return literal(part).replace(/[^\w]/g, "\\$&");
-    if (part.startsWith("[")) return part.replace(/^\[!/, "[^").replace(/^(\[\^?)\]/, "$1\\]");
-    return part === "?" ? "." : ".*";
-  });
-  try {
-    return new RegExp(`^${source.join("")}$`, "s");
-  } catch {
-    throw new StepError(`the pattern "${name}" has an invalid character range`);
-  }
-}
-
-/** Returns the positions in the pattern that can follow the path. The position after the last segment means a match. */
-function positionsAfter(segments: readonly Segment[], path: string): Set<number> {
-  const withSkips = (positions: Set<number>) => {
-    for (const at of positions) if (segments[at] === anyDepth) positions.add(at + 1);
-    return positions;
-  };
-
-  let positions = withSkips(new Set([0]));
-  for (const name of namesOf(path)) {
-    const next = new Set<number>();
-    for (const at of positions) {
-      const segment = segments[at];
-      if (segment === anyDepth) next.add(at);
-      else if (segment instanceof RegExp ? segment.test(name) : segment === name) next.add(at + 1);
-    }
-
-    positions = withSkips(next);
-  }
-
-  return positions;
-}
-
 export function matches(patterns: readonly Pattern[], path: string, isDirectory: boolean): boolean {
+  // With the final slash, `a/**` also matches `a`.
   const last = patterns.findLast(
-    ({ segments, onlyDirectories }) =>
-      (isDirectory || !onlyDirectories) && positionsAfter(segments, path).has(segments.length),
+    ({ matcher, onlyDirectories }) => (isDirectory || !onlyDirectories) && matcher.match(`${path}/`),
   );
   return last?.excludes === false;
 }
 
 export function mayContainMatch(patterns: readonly Pattern[], directory: string): boolean {
+  const isDeeper = (glob: string) => glob.includes("**") || namesOf(glob).length > namesOf(directory).length;
   return patterns.some(
-    ({ excludes, segments }) =>
-      !excludes && [...positionsAfter(segments, directory)].some((at) => at < segments.length),
+    ({ excludes, matcher }) => !excludes && isDeeper(matcher.pattern) && matcher.match(directory, true),
   );
 }
 
 /** Returns the paths before the first wildcard of each pattern, except for those that are inside another one. */
 export function searchRoots(patterns: readonly Pattern[]): string[] {
   const included = patterns.filter(({ excludes }) => !excludes);
-  const roots = included.map(({ segments }) => {
+  const roots = included.map(({ matcher }) => {
+    const segments = matcher.set[0]?.slice(1) ?? [];
     const wildcard = segments.findIndex((segment) => typeof segment !== "string");
     return `/${segments.slice(0, wildcard < 0 ? undefined : wildcard).join("/")}`;
   });

@@ -14,6 +14,8 @@ test.each([
   ["\\[x\\].txt", ["[x].txt"]],
   ["~/../workspace/a.js", ["a.js"]],
   ["missing/**", []],
+  ["{a,b}.js\n@(a).js", []],
+  ["[[:alpha:]].js", ["a.js"]],
 ])("%j matches %j", (patterns, expected) => {
   const job = testJob({ files });
   symlinkSync("..", `${job.workspace}/src/cycle`);
@@ -29,6 +31,11 @@ test("an escaped dot names the same directory as a plain one", () => {
 
   expect(find("src")).not.toEqual([]);
   expect(find("src\nsrc/\\.")).toEqual(find("src"));
+});
+
+test("a pattern with many wildcards does not backtrack on a long name", () => {
+  const job = testJob({ files: { ["a".repeat(200)]: "1" } });
+  expect(glob(`${"*a".repeat(30)}*b`, job)).toEqual([]);
 });
 
 test("hashFiles hashes the hashes of the matching files in the workspace", () => {
