@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { apiAccess } from "#process/api-access.ts";
 import { followKeyPair, readKeyPair } from "#process/certificate-files.ts";
+import { deploymentAccess } from "#process/deployment-access.ts";
 import { choiceFlag, componentFlags, neededFlag, parseStrings, portFlag, servingFlagNames } from "#process/flags.ts";
 import { serveHttp } from "#process/http-server.ts";
 import { probeRoutes } from "#process/probes.ts";
@@ -38,10 +38,11 @@ export async function main(args: readonly string[]): Promise<void> {
   const logger = createLogger("receiver", flags.logLevel);
   const ports = { clock: systemClock, random: systemRandom, logger };
   const signal = shutdownSignal(logger);
+  const access = await deploymentAccess(process.env);
   const deliveryMonitor = new DeliveryMonitor(ports);
   const deps: ReceiverDeps = {
     ...ports,
-    client: createClient(httpTransport({ ...apiAccess(process.env), ...ports, userAgent: "kruntimes-receiver" })),
+    client: createClient(httpTransport({ ...access, ...ports, userAgent: "kruntimes-receiver" })),
     async secretOf(namespace, workflow) {
       if (namespace !== flags.namespace || !flags.workflows.includes(workflow)) return undefined;
       // The file is read for each request, because the kubelet replaces it when the Secret changes.

@@ -6,7 +6,7 @@ import type { Recorder } from "#kube/recorder.ts";
 import type { Client } from "#kube/resource.ts";
 import type { BasePorts } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { apiAccess } from "./api-access.ts";
+import { deploymentAccess } from "./deployment-access.ts";
 import { type ComponentFlags, UsageError } from "./flags.ts";
 import { serveHttp } from "./http-server.ts";
 import { type ExposedMetric, single } from "./metrics.ts";
@@ -134,9 +134,9 @@ export async function runComponent(options: ComponentOptions): Promise<boolean> 
 }
 
 /** `$KUBECONFIG` is ignored on purpose, so that a component never starts working on a cluster by accident. */
-async function componentAccess({ name, flags, env }: ComponentOptions): Promise<ReturnType<typeof apiAccess>> {
+async function componentAccess({ name, flags, env }: ComponentOptions): ReturnType<typeof deploymentAccess> {
   try {
-    if (flags.kubeconfig === undefined) return apiAccess(env);
+    if (flags.kubeconfig === undefined) return await deploymentAccess(env);
 
     // Loaded lazily, because a component in a Pod does not need it.
     const { loadClusterAccess } = await import("#kube/kubeconfig.ts");

@@ -2,9 +2,9 @@ import { createRecorder } from "#kube/events.ts";
 import type { Client } from "#kube/resource.ts";
 import { createLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { untilAborted } from "#util/aborted.ts";
-import { apiAccess } from "./api-access.ts";
 import { type CertificateUse, warnOfExpiry } from "./certificate-expiry.ts";
 import { expiryOf, followKeyPair, readKeyPair } from "./certificate-files.ts";
+import { deploymentAccess } from "./deployment-access.ts";
 import type { ServingFlags } from "./flags.ts";
 import { type HttpServer, type KeyPair, serveHttp } from "./http-server.ts";
 import { single } from "./metrics.ts";
@@ -16,7 +16,7 @@ export async function servingComponent(name: string, flags: ServingFlags) {
   const logger = createLogger(name, flags.logLevel);
   const ports = { clock: systemClock, random: systemRandom, logger };
   const shutdown = shutdownSignal(logger);
-  const access = apiAccess(process.env);
+  const access = await deploymentAccess(process.env);
   const { POD_NAME: pod = "local", POD_NAMESPACE: namespace = "default", POD_UID: uid } = process.env;
   let pair = await readKeyPair(flags.certificate);
 
