@@ -78,6 +78,7 @@ export interface RerunJob<Part = unknown> extends CleanupFacts, ReuseFacts {
 
 /** The state of the planner, as a rule sees it. */
 export interface Planning {
+  readonly verb: Verb;
   /** Every job comes after the jobs that it needs. */
   readonly jobs: readonly RerunJob[];
   readonly reopens: Reopens;

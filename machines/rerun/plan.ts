@@ -22,6 +22,7 @@ export function planRerun<Part>(
   const decisions = new Map<string, Decision<Part>>();
   const whollySkipped = new Set(jobs.filter(({ isWhollySkipped }) => isWhollySkipped).map(({ id }) => id));
   const planning: Planning = {
+    verb,
     jobs,
     reopens: (id) => decisions.has(id),
     runs: (id) => decisions.has(id) && !whollySkipped.has(id),

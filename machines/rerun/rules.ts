@@ -163,6 +163,9 @@ export const rerunRules: readonly Rule[] = [
     verbs: ["Retry", "Skip", "Reuse"],
     description: "A cleanup job has undone the job's work, and that work is needed again.",
     matches({ id }, planning) {
+      // A Retry whose selector matches no unfinished job is rejected, and must not repeat other work instead.
+      if (planning.verb === "Retry" && !reopensAnyJob(planning)) return false;
+
       // A user who skips the cleanup job decides that it has nothing to undo.
       const cleanup = planning.jobs
         .filter((job) => job.undoes?.includes(id) && !job.isWhollySkipped)
