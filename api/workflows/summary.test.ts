@@ -1,9 +1,17 @@
 import { expect, test } from "vitest";
 import type { JobStatus } from "../kinds/workflow-run.ts";
-import { jobCountsOf, waitOf } from "./summary.ts";
+import { isRejectedRun, jobCountsOf, waitOf } from "./summary.ts";
 
 const succeeded: JobStatus = { phase: "Succeeded" };
 const failed: JobStatus = { phase: "Failed" };
+const call = (message: string): JobStatus => ({ ...failed, workflowRunName: "child", message });
+
+test.each([
+  [true, "1/2, 1 rejected"],
+  [false, "0/2, 1 failed, 1 rejected"],
+])("isRejectedRun is %s for the counts %s", (expected, jobResults) => {
+  expect(isRejectedRun({ reason: "JobFailed", jobResults })).toBe(expected);
+});
 
 test.each<[string, JobStatus[]]>([
   ["3/4 jobs, 1 skipped", [succeeded, succeeded, { phase: "Skipped" }, { ...failed, continued: true }]],
@@ -13,6 +21,8 @@ test.each<[string, JobStatus[]]>([
     "1/4 jobs, 1 failed, 1 cancelled, 1 skipped",
     [{ ...failed, continued: true }, failed, { phase: "Cancelled" }, { phase: "Skipped" }],
   ],
+  ["0/1 jobs, 1 rejected", [call("rejected by ann: no (GateStopped in step ask of job a of WorkflowRun child)")]],
+  ["0/1 jobs, 1 failed", [call("exit code 1 (ExitNonZero in step load of job a of WorkflowRun child)")]],
   ["0/1 jobs, 1 cancelled", [{ phase: "Skipped", reason: "Stopped" }]],
 ])("a run that has no stored counts reads %s", (counts, jobs) => {
   expect(jobCountsOf({ progress: "4/4", jobs: Object.fromEntries(jobs.entries()) })).toBe(counts);

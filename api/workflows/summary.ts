@@ -18,11 +18,24 @@ const wasCancelled = ({ phase, reason = "" }: JobStatus): boolean =>
 
 const isRejectedGate = ({ reason, continued }: StepStatus): boolean => reason === "GateStopped" && !continued;
 
+/** A call has no steps, but its message ends with the reason and the location of the innermost cause. */
+const rejectedInCall = /\(GateStopped in step [^\n]*\)$/;
+
+/** Whether a job failed because someone rejected its gate, or a gate of the Workflow that it calls. */
+export const isRejectedJob = ({ phase, steps = [], workflowRunName, message = "" }: JobStatus): boolean =>
+  phase === "Failed" && (steps.some(isRejectedGate) || (workflowRunName !== undefined && rejectedInCall.test(message)));
+
+/** Whether rejections are the only failures of a run. Lists have only the counts of a run, and not its jobs. */
+export function isRejectedRun(status: Fields = {}): boolean {
+  const counts = storedJobCountsOf(status) ?? "";
+  return status.reason === "JobFailed" && counts.includes("rejected") && !counts.includes("failed");
+}
+
 /** Returns `status.jobResults`, such as `1/4, 3 failed`. A matrix job counts as its instances. */
 function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string | undefined {
   const leafJobs = Object.values(jobs).filter(({ instances }) => instances === undefined);
   const failedJobs = leafJobs.filter(({ phase, continued }) => phase === "Failed" && !continued);
-  const rejected = failedJobs.filter(({ steps = [] }) => steps.some(isRejectedGate)).length;
+  const rejected = failedJobs.filter(isRejectedJob).length;
   const failed = failedJobs.length - rejected;
   const cancelled = leafJobs.filter(wasCancelled).length;
   if (failed + rejected + cancelled === 0) return undefined;

@@ -1,5 +1,6 @@
 import type { RunPhase } from "#api/kinds/run.ts";
 import type { JobPhase, JobStatus, StepPhase, WorkflowRun, WorkflowRunPhase } from "#api/kinds/workflow-run.ts";
+import { isRejectedRun } from "#api/workflows/summary.ts";
 import { type DisplayPhase, displayPhase, displayRunPhases, groupPhase } from "#sdk/workflows/display-phase.ts";
 
 export type AnyPhase = WorkflowRunPhase | JobPhase | StepPhase | RunPhase;
@@ -31,6 +32,7 @@ const phaseStyles: Readonly<Record<string, PhaseStyle>> = {
   Timeout: "bad",
   Lost: "bad",
   Cancelled: "left",
+  Rejected: "left",
   Stopped: "left",
   Terminated: "left",
   Skipped: "skipped",
@@ -48,9 +50,14 @@ export function runOutcome(status: { readonly phase: string; readonly reason?: s
   return phase === "Failed" && (reason === "Stopped" || reason === "Terminated") ? reason : phase;
 }
 
-/** Like {@link runOutcome}, but a run that only waits is not `Running`. Filters use the stored phase. */
-export const shownOutcome = (run: WorkflowRun, phaseOf = displayRunPhases([])): string =>
-  run.status?.phase === "Running" ? phaseOf(run) : runOutcome(run.status);
+/**
+ * Like {@link runOutcome}, but a run that only waits is not `Running`, and a rejected run is not `Failed`. Filters use
+ * the stored phase.
+ */
+export function shownOutcome(run: WorkflowRun, phaseOf = displayRunPhases([])): string {
+  if (run.status?.phase === "Failed" && isRejectedRun(run.status)) return "Rejected";
+  return run.status?.phase === "Running" ? phaseOf(run) : runOutcome(run.status);
+}
 
 /** Returns the phase to display for a job or its step. A matrix or a call shows what its members are waiting for. */
 export function jobPhase({ status, children }: JobTree, step?: { readonly phase: StepPhase }): DisplayPhase {

@@ -51,10 +51,10 @@ test("a matrix job that failed without a failed instance has the most failures i
 test("the runs for one scheduled time have the same heading", () => {
   const at = (day: number, hour: number): WorkflowRun => ({
     metadata: { name: "run", uid: "run" },
-    spec: { scheduledTime: new Date(2026, 11, day, hour, 30).toISOString() },
+    spec: { scheduledTime: `2026-12-0${day}T0${hour}:30:00+13:00` },
   });
   const [day, ...others] = headingsOf([at(2, 0), at(2, 0), at(2, 6), at(2, 6)]);
-  expect(day).not.toContain(":");
+  expect(day).toBe(new Date(2026, 11, 2).toLocaleDateString(undefined, { month: "short", day: "numeric" }));
   expect(others).toEqual([day, "06:30", "06:30"]);
 });
 

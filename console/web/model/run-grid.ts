@@ -27,16 +27,28 @@ export function gridRuns(runs: readonly WorkflowRun[], count: number): WorkflowR
 
 export const runCount = (count: number): string => `${count} ${count === 1 ? "run" : "runs"}`;
 
-const dayFormat = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
-const timeFormat = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+const dayFormat = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric", timeZone: "UTC" });
+const timeFormat = new Intl.DateTimeFormat(undefined, {
+  hour: "2-digit",
+  minute: "2-digit",
+  hourCycle: "h23",
+  timeZone: "UTC",
+});
+
+/** Returns a date whose UTC fields are the run's time in its schedule's time zone, or otherwise in the browser's. */
+function wallClockOf(run: WorkflowRun): number {
+  const time = scheduledAt(run);
+  const scheduled = parseTime(run.spec.scheduledTime?.replace(/[+-]\d\d:\d\d$/, "Z"));
+  return scheduled ?? time - new Date(time).getTimezoneOffset() * 60_000;
+}
 
 /**
  * Returns the heading of each column. The runs for the first time of a day have that day, and the other runs have their
  * time.
  */
 export function headingsOf(runs: readonly WorkflowRun[]): string[] {
-  const times = runs.map(scheduledAt);
-  const byDay = Map.groupBy(times, (time) => new Date(time).toDateString());
+  const times = runs.map(wallClockOf);
+  const byDay = Map.groupBy(times, (time) => new Date(time).toISOString().slice(0, "YYYY-MM-DD".length));
   const firstTimes = new Set(byDay.values().map(([first]) => first));
   return times.map((time) => (firstTimes.has(time) ? dayFormat : timeFormat).format(time));
 }

@@ -80,6 +80,7 @@ interface NameProps {
 function Name({ run, gates, waits, isRetried }: NameProps) {
   const { namespace = "", name } = run.metadata;
   const title = run.status?.displayName;
+  const { scheduledTime } = run.spec;
   const [gate] = gates;
   const parent = parentOf(run);
   const wait = waits.find(isStuck) ?? waits[0];
@@ -87,10 +88,19 @@ function Name({ run, gates, waits, isRetried }: NameProps) {
   const gatePath = gate?.run === run ? runPath(namespace, name, gate.job, gate.step) : runPath(namespace, name);
   return (
     <>
-      <a class={parent && "called"} href={runPath(namespace, lookupName(run))}>
+      <a
+        class={[parent && "called", title && "run-title"].filter(Boolean).join(" ")}
+        href={runPath(namespace, lookupName(run))}
+      >
         {title ?? name}
       </a>
       {title !== undefined && <small> {name}</small>}
+      {scheduledTime !== undefined && (
+        <small class="scheduled" title={scheduledTime}>
+          {" "}
+          scheduled for {scheduledTime.slice(0, "YYYY-MM-DDThh:mm".length).replace("T", " ")}
+        </small>
+      )}
       {isTrial(run) && <small> trial</small>}
       {(run.status?.attempt ?? 1) > 1 && <small> attempt {run.status?.attempt}</small>}
       {isFromArchive(run) && <small> archived{isRetried && ", retried later"}</small>}

@@ -22,5 +22,6 @@ function failureText({ status }: WorkflowRun, failures: readonly JobFailure[]): 
   if (first === undefined) return runOutcome(status) === "Failed" ? status?.message : undefined;
 
   const others = new Set(failures.map(({ job }) => job)).size - 1;
-  return `${jobLabel(first.job, first.matrix)}${others > 0 ? ` and ${others} more` : ""}: ${first.message}`;
+  // The count comes first, because a long error is cut off. The other jobs may have different errors.
+  return `${others > 0 ? `First of ${others + 1}: ` : ""}${jobLabel(first.job, first.matrix)}: ${first.message}`;
 }

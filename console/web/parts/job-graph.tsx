@@ -1,4 +1,5 @@
 import { hasEnded } from "#api/workflows/phases.ts";
+import { isRejectedJob } from "#api/workflows/summary.ts";
 import { displayPhase, groupPhase } from "#sdk/workflows/display-phase.ts";
 import { hasFailed, matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
@@ -84,10 +85,14 @@ function detailOf({ status, instances, steps }: GraphJob): string {
   if (instances.length > 0) {
     const endedCount = instances.filter(([, { phase }]) => hasEnded(phase)).length;
     const failed = instances.filter(([, { phase }]) => phase === "Failed").length;
+    const rejected = instances.filter(([, instance]) => isRejectedJob(instance)).length;
+    if (rejected > 0 && failed > rejected) return `${failed - rejected} failed, ${rejected} rejected`;
+    if (rejected > 0) return `${rejected} of ${instances.length} instances rejected`;
     if (failed > 0) return `${failed} of ${instances.length} instances failed`;
     return `${endedCount} of ${instances.length} instances`;
   }
 
+  if (status !== undefined && isRejectedJob(status)) return "rejected";
   if (status?.batchName !== undefined) return "runs a Batch";
   if (status?.workflowRunName !== undefined) return "calls a Workflow";
   if (status?.phase === "Skipped") return "skipped";

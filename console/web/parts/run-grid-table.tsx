@@ -67,7 +67,9 @@ function RunHeader({ run, heading, scaleMs }: RunHeaderProps) {
   const label = [
     `${name}: ${outcomeText(outcome, ms)}`,
     run.status?.displayName,
-    `${run.spec.scheduledTime === undefined ? "created" : "scheduled for"} ${localTime(scheduledAt(run))}`,
+    run.spec.scheduledTime === undefined
+      ? `created ${localTime(scheduledAt(run))}`
+      : `scheduled for ${run.spec.scheduledTime}`,
     isFromArchive(run) && "archived",
   ]
     .filter(Boolean)

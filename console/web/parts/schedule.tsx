@@ -37,7 +37,8 @@ export function Schedule({ workflow: { metadata, spec }, upcoming }: Props) {
       {entries.map((entry, index) => {
         const { cron, suspend } = entry;
         const isAmbiguous = entries.some((other) => other !== entry && other.cron === cron);
-        const details = [...(isAmbiguous ? [`entry ${index + 1}`] : []), ...detailsOf(entry)].join(", ");
+        // The number is the value for `krt workflow backfill --entry`, which counts from 0.
+        const details = [...(isAmbiguous ? [`entry ${index}`] : []), ...detailsOf(entry)].join(", ");
         return (
           <div key={index} class="head">
             <span>

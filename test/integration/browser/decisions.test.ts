@@ -124,7 +124,7 @@ test("dialogs name the files of a paused session and the entry of a schedule, an
   await button(page, "Run lab").click();
   await page.locator(":focus[aria-invalid] + [role=alert]").getByText("would be rounded").waitFor();
   await button(page, "Pause").last().click();
-  await page.getByRole("dialog").getByText("entry 2, UTC, shop=2").waitFor();
+  await page.getByRole("dialog").getByText("entry 1, UTC, shop=2").waitFor();
 
   await page.keyboard.press("Escape");
   await cluster.client

@@ -119,8 +119,12 @@ test("lists name the failed job and its error, as text", async () => {
   const failureOf = (name: string) => page.getByRole("row", { name }).locator(".failure-line").textContent();
   expect(await failureOf("third")).toBe("load (region: eu): exit 1: <b>connection</b> refused");
   expect(await failureOf("second")).toBe("pull: exit 1: <b>connection</b> refused");
-  expect(await failureOf("first")).toMatch(/^load \(region: eu\) and 1 more: exit 1/);
+  expect(await failureOf("first")).toMatch(/^First of 2: load \(region: eu\): exit 1/);
   expect(await failureOf("invalid")).toBe("no such Workflow");
+
+  await page.setViewportSize({ width: 390, height: 800 });
+  const cell = page.getByRole("rowheader", { name: /fourth scheduled for 2026-03-04/ });
+  expect(await cell.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(0);
 });
 
 test("a run of release 0.3.0 shows its exception, although its message lacks the start of the traceback", async () => {
@@ -211,7 +215,7 @@ test("the grid is one Tab stop, in which the arrow keys move between cells", asy
   const page = await open("workflows/nightly");
   await page.getByText("Most failures: load (region: eu), in 2 runs.").waitFor();
   await page.getByLabel("Number of runs").press("Tab");
-  expect(await focusedLabel(page)).toMatch(/^fourth: Failed after 1m 0s, scheduled for Mar 4, 2026/);
+  expect(await focusedLabel(page)).toMatch(/^fourth: Failed after 1m 0s, scheduled for 2026-03-04T/);
   for (const key of ["ArrowLeft", "PageDown", "ArrowUp"]) await page.keyboard.press(key);
   await page.locator(".focused").getByText("load (region: eu) in third: Failed").waitFor();
   await page.keyboard.press("Tab");
