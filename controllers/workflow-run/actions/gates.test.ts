@@ -143,7 +143,7 @@ test("a Resume before the gate is waiting fails, and the gate still waits later"
   expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a rejected gate and a stopped run name the user, and the failed job counts as failed", async () => {
+test("a rejected gate and a stopped run name the user, and the job counts as rejected", async () => {
   await fixture.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
   const by = (user: string) => ({ annotations: { [annotations.creator]: user } });
   await fixture.requestAction(
@@ -155,7 +155,7 @@ test("a rejected gate and a stopped run name the user, and the failed job counts
   expect(await stepOf("deploy")).toMatchObject({ message: "not today", gate: { rejectedBy: "ann (unverified)" } });
   expect(await fixture.status("ci")).toMatchObject({
     progress: "1/2",
-    jobResults: "0/2, 1 failed",
+    jobResults: "0/2, 1 rejected",
     jobs: { deploy: { message: expect.stringContaining("rejected by ann (unverified): not today") } },
   });
   await fixture.requestAction("ci", "Stop", {}, by("bo"));

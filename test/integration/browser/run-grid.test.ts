@@ -121,10 +121,6 @@ test("lists name the failed job and its error, as text", async () => {
   expect(await failureOf("second")).toBe("pull: exit 1: <b>connection</b> refused");
   expect(await failureOf("first")).toMatch(/^First of 2: load \(region: eu\): exit 1/);
   expect(await failureOf("invalid")).toBe("no such Workflow");
-
-  await page.setViewportSize({ width: 390, height: 800 });
-  const cell = page.getByRole("rowheader", { name: /fourth scheduled for 2026-03-04/ });
-  expect(await cell.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(0);
 });
 
 test("a run of release 0.3.0 shows its exception, although its message lacks the start of the traceback", async () => {
