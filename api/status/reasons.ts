@@ -402,7 +402,7 @@ const action = {
   ],
   InvalidOutputParameters: [
     "The supplied outputs are not valid for the gate or the skipped job.",
-    "Supply the outputs with krt workflow resume NAME --node-field-selector name=JOB/STEP --set-output OUTPUT=VALUE.",
+    "Supply the outputs with krt workflow resume NAME --gate ID --set-output OUTPUT=VALUE.",
   ],
   InvalidInputs: [
     "The WorkflowRun cannot continue with the supplied inputs.",

@@ -10,6 +10,7 @@ import type { ClusterContext } from "../cluster/context.ts";
 import type { ClusterFlags } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { distinguishingInputs } from "../output/schedule-inputs.ts";
 
 export interface BackfillFlags extends ClusterFlags {
   readonly from: string;
@@ -36,10 +37,12 @@ export async function readEntry(name: string, index: number | undefined, cluster
 
   const entry = index === undefined && entries.length > 1 ? undefined : entries[index ?? 0];
   if (entry !== undefined) return entry;
+
+  const specs = entries.map(({ spec }) => spec);
   throw new CliError(
     `Workflow ${name} has ${index === undefined ? "several schedule entries" : `no schedule entry ${index}`}`,
     {
-      details: entries.map((entry) => `${entry.index}: ${entry.spec.cron}`),
+      details: entries.map(({ index, spec }) => `${index}: ${spec.cron}${distinguishingInputs(spec, specs)}`),
       advice: "Select one with --entry INDEX.",
     },
   );

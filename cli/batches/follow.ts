@@ -93,8 +93,8 @@ function valueIn(line: string, { value: _, ...others }: ItemResult): string {
   return line.slice(JSON.stringify(others).length + '"value":'.length, -1);
 }
 
-export const failureLine = ({ index, error }: ItemResult): string =>
-  printable(`item ${index} (${error?.item}): ${error?.message}`);
+export const failureLine = ({ index, error }: ItemResult, message = error?.message): string =>
+  printable(`item ${index} (${error?.item}): ${message}`);
 
 /** Follows a Batch that this command has created. Ctrl-C cancels it. */
 export async function followBatch(

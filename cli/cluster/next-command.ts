@@ -48,8 +48,7 @@ function howToContinue({ run, used }: RunTree, cluster: ClusterContext, actionMe
   const failures = failuresOf(run, used);
   if (failures.length === 0 && !wasInterrupted(status)) return reuseAdvice(run, cluster);
 
-  if (failures.length > 0 && failures.every(({ reason }) => reason === "GateStopped"))
-    return ["To ask for approval again, use:", retry];
+  if (wasRejected({ run, used })) return approvalAdvice(run, cluster);
 
   // A Retry would fail in the same way.
   if (failures.some(({ reason }) => reason === "EnvironmentNotAllowed")) return [];
@@ -58,6 +57,17 @@ function howToContinue({ run, used }: RunTree, cluster: ClusterContext, actionMe
   const afterFix = needsFix ? reuseAdvice(run, cluster) : [];
   return afterFix.length > 0 ? afterFix : ["To run the unfinished jobs again, use:", retry];
 }
+
+/** Whether rejected gates are the only failures of a run, so that there is no error to fix. */
+export function wasRejected({ run, used }: RunTree): boolean {
+  const failures = failuresOf(run, used);
+  return failures.length > 0 && failures.every(({ reason }) => reason === "GateStopped");
+}
+
+export const approvalAdvice = (run: WorkflowRun, cluster: ClusterContext): string[] => [
+  "To ask for approval again, use:",
+  commandLine(["retry", lookupName(run)], cluster),
+];
 
 interface OtherRun {
   /** Names the run that has called or continued this run. */

@@ -9,7 +9,7 @@ import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import type { Gate } from "#sdk/workflows/gates.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import type { RunTree } from "#sdk/workflows/watch-run.ts";
-import { shellArgument } from "#util/shell-quote.ts";
+import { commandLines } from "../output/command-lines.ts";
 import type { ClusterContext } from "./context.ts";
 import { gateId } from "./gate-id.ts";
 
@@ -86,10 +86,15 @@ export async function describeGate(
   // The default of a choice is often "no", so the command leaves every choice to the approver.
   const promptedOutputs = outputs.filter(([, output]) => output.default === undefined || output.options !== undefined);
   // A gate in a called Workflow belongs to the child run, so resuming the parent would not open it.
-  const target = [run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags, "--gate", gateId(run, selector)];
-  const command = (...words: string[]) => `    ${context.env.invokedAs} workflow ${words.map(shellArgument).join(" ")}`;
+  // The namespace is always included, because the approver's kubeconfig may select another one.
+  const target = [["-n", run.metadata.namespace ?? ""], flags, ["--gate", gateId(run, selector)]];
+  const command = (verb: string, ...options: string[][]) =>
+    commandLines(`${context.env.invokedAs} workflow ${verb}`, [[run.metadata.name], ...target, ...options]);
+  const [summary, ...details] = message === defaultGateMessage ? [] : message.trimEnd().split(/\r?\n/);
   return [
-    `${label} is waiting for approval${message && message !== defaultGateMessage ? `: ${message}` : ""}`,
+    `${label} is waiting for approval${summary ? `: ${summary}` : ""}`,
+    // The bar prevents a message from imitating the lines that follow it.
+    ...details.map((line) => `    | ${line}`.trimEnd()),
     `  Approvers: ${approversText(gate, spec?.approvers)}`,
     ...(deadline === undefined ? [] : [`  Deadline: ${deadline}`]),
     ...outputs.flatMap(([name, { options, default: fallback }]) => {
@@ -100,9 +105,9 @@ export async function describeGate(
         : [`  The output ${name} is "${fallback}", unless you set it with --set-output`];
     }),
     "  To approve it, run:",
-    command("resume", ...target, ...promptedOutputs.flatMap(([name]) => ["--set-output", `${name}=VALUE`])),
+    ...command("resume", ...promptedOutputs.map(([name]) => ["--set-output", `${name}=VALUE`])),
     "  To reject it, run:",
-    command("stop", ...target),
+    ...command("stop"),
   ].map((line) => printable(line));
 }
 

@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { isBatchDone } from "#api/batches/children.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
-import { ErrorGrouper } from "#sdk/batch-errors.ts";
+import { ErrorGrouper, itemErrorMessage } from "#sdk/batch-errors.ts";
 import { batchInfoOf, changeBatch, retryBatch } from "#sdk/batches/batches.ts";
 import { OutputFolder } from "#sdk/batches/output-folder.ts";
 import { resultPages } from "#sdk/batches/results.ts";
@@ -129,7 +129,7 @@ async function printResults(name: string, flags: Flags, cluster: ClusterContext)
     const { failures, isDamaged } = printPage(page, options, env);
     for (const result of json ? [] : failures) errors.add(result);
     if (isDamaged) code = exitCodes.failed;
-    if (!json) env.err.write(failures.map((result) => `${failureLine(result)}\n`).join(""));
+    if (!json) env.err.write(failures.map((result) => `${failureLine(result, itemErrorMessage(result))}\n`).join(""));
   }
 
   const causes = errors.summary();

@@ -133,7 +133,7 @@ function callError(name: string, error: unknown, invokedAs: string): unknown {
   }
 
   if (error instanceof IncompleteResponseError) {
-    const advice = `The handler failed or the connection was lost. Check the logs with \`${invokedAs} logs ${name}\`.`;
+    const advice = `The handler failed or the connection was lost. Check the logs with \`${invokedAs} logs function/${name}\`.`;
     return new CliError(error.message, { advice, exitCode: exitCodes.failed, cause: error });
   }
 
@@ -171,11 +171,11 @@ function callError(name: string, error: unknown, invokedAs: string): unknown {
 }
 
 const adviceFor: Readonly<Record<string, (name: string, invokedAs: string) => string>> = {
-  HandlerFailed: (name, invokedAs) => `To see the function's output, run \`${invokedAs} logs ${name}\`.`,
+  HandlerFailed: (name, invokedAs) => `To see the function's output, run \`${invokedAs} logs function/${name}\`.`,
   InvalidInput: () => "Pass valid JSON, or specify the content type with --type.",
   CallTimeout: () => "Deploy the function with a longer --call-timeout, or use a Run for long-running work.",
   WorkerLost: (name, invokedAs) =>
-    `The function's process exited during the call. Check the logs with \`${invokedAs} logs ${name}\`.`,
+    `The function's process exited during the call. Check the logs with \`${invokedAs} logs function/${name}\`.`,
   TooManyCalls: () => "Try again in a moment, or deploy the function with more --replicas or a higher --parallelism.",
   NoReplicaReady: (name, invokedAs) => `To find out why, run \`${invokedAs} explain function ${name}\`.`,
   AnswerTooLarge: () =>

@@ -12,7 +12,7 @@ import type { RunTree } from "#sdk/workflows/watch-run.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { debugHint } from "../cluster/debug-hint.ts";
 import { readJobOrder } from "../cluster/follow-workflow.ts";
-import { nextCommand, whereWorkContinues } from "../cluster/next-command.ts";
+import { approvalAdvice, nextCommand, wasRejected, whereWorkContinues } from "../cluster/next-command.ts";
 import { readExecLines } from "../cluster/workflow-execs.ts";
 import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { readGateLines } from "../cluster/workflow-gates.ts";
@@ -34,14 +34,19 @@ export const logs = (
   cluster: ClusterContext,
 ): Promise<ExitCode> => showWorkflowLogs(name, options, { timestamps: timestamps === true, job, failed }, cluster);
 
-export const describe = async (run: WorkflowRun, cluster: ClusterContext): Promise<string[]> => [
-  ...describeObject(kindRecords.workflowruns, run, cluster.clock.now()),
-  ...section("Jobs", await detailLines(run, cluster)),
-  ...section("Moves", jobMoveLines(run)),
-  ...section("Actions", actionLines(run)),
-  ...section("Exec commands", await readExecLines(run, cluster)),
-  ...section("Lifecycle", (await import("../explain/state.ts")).statechartLines("WorkflowRun", run)),
-];
+export async function describe(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
+  const runTree = { run, used: await readUsedRuns(run, cluster) };
+  const summary = describeObject(kindRecords.workflowruns, run, cluster.clock.now());
+  return [
+    // The general advice is about errors, and a rejection is not an error.
+    ...(wasRejected(runTree) ? summary.filter((line) => !line.startsWith("Advice:")) : summary),
+    ...section("Jobs", await detailLines(runTree, cluster)),
+    ...section("Moves", jobMoveLines(run)),
+    ...section("Actions", actionLines(run)),
+    ...section("Exec commands", await readExecLines(run, cluster)),
+    ...section("Lifecycle", (await import("../explain/state.ts")).statechartLines("WorkflowRun", run)),
+  ];
+}
 
 function jobMoveLines({ status }: WorkflowRun): string[] {
   const rows = Object.entries(status?.jobs ?? {}).flatMap(([id, { moves = [], cannotMove }]) => [
@@ -89,11 +94,11 @@ export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster
 }
 
 /** Like {@link treeLines}, with every message, the digests, the sources and all ways to continue. */
-async function detailLines(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
-  const runTree = { run, used: await readUsedRuns(run, cluster) };
+async function detailLines(runTree: RunTree, cluster: ClusterContext): Promise<string[]> {
+  const { run } = runTree;
   const lines = await jobLines(runTree, { foldMatrices: true, detail: "all" }, cluster);
   const failures = await readFailureLines(runTree, cluster);
-  return [...lines, ...[sourceLines(run), failures, await nextSteps(run, cluster)].flatMap(paragraph)];
+  return [...lines, ...[sourceLines(run), failures, await nextSteps(runTree, cluster)].flatMap(paragraph)];
 }
 
 async function jobLines(
@@ -113,10 +118,11 @@ async function jobLines(
 
 const paragraph = (lines: readonly string[]): string[] => (lines.length === 0 ? [] : ["", ...lines]);
 
-async function nextSteps(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
+async function nextSteps({ run, used }: RunTree, cluster: ClusterContext): Promise<string[]> {
   if (run.status?.phase !== "Failed") return [];
 
   const { lines, canContinue } = await whereWorkContinues(run, cluster);
+  if (canContinue && wasRejected({ run, used })) return [...lines, ...approvalAdvice(run, cluster)];
   if (canContinue) return [...lines, ...(await debugHint(run, cluster)), ...reuseAdvice(run, cluster)];
   return callerOf(run) === undefined ? lines : [...(await debugHint(run, cluster)), ...lines];
 }

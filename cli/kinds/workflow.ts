@@ -8,6 +8,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { describeObject, firstLine, section, table } from "../output/describe.ts";
 import { valueText } from "../output/input-value.ts";
+import { distinguishingInputs } from "../output/schedule-inputs.ts";
 import { workflowSourceText } from "../output/source-lines.ts";
 
 export const describe = async (workflow: Workflow, { clock }: ClusterContext): Promise<string[]> => [
@@ -15,6 +16,7 @@ export const describe = async (workflow: Workflow, { clock }: ClusterContext): P
     ["Last run", workflow.status?.lastRun?.name],
     ["Source", workflowSourceText(workflow.spec.source)],
   ]),
+  ...section("Schedule entries", scheduleLines(workflow)),
   ...section("Inputs", inputLines(workflow.spec)),
   ...section("Job definitions", jobLines(workflow.spec)),
 ];
@@ -48,3 +50,10 @@ const printableTable = (headers: string[], rows: string[][]): string[] =>
     headers,
     rows.map((row) => row.map(printable)),
   );
+
+/** Lists several entries by the index that `backfill --entry` takes. The Schedule field is enough for a single entry. */
+function scheduleLines({ spec }: Workflow): string[] {
+  const { schedule } = plainTriggers(spec);
+  if (schedule.length < 2) return [];
+  return schedule.map((entry, index) => printable(`${index}: ${entry.cron}${distinguishingInputs(entry, schedule)}`));
+}

@@ -8,6 +8,7 @@ import type { Client } from "#kube/resource.ts";
 import { calledFirst } from "#sdk/definitions/order.ts";
 import { beforeUpload, createIfMissing, dryRunClient, type StoreResult } from "#sdk/definitions/store.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { distinguishingInputs } from "../output/schedule-inputs.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
 import { withFilePosition } from "./rejection.ts";
 import type { Sources } from "./sources.ts";
@@ -68,9 +69,10 @@ export function describeStored(manifest: Manifest, { outcome, stored }: StoreRes
   if (manifest.resource.kind !== workflows.kind) return [summary];
 
   const { schedule, webhook } = plainTriggers((stored as Workflow).spec);
-  const entries = schedule.map(({ cron, suspend, timezone = "UTC", timeZone = timezone }) => {
+  const entries = schedule.map((entry) => {
+    const { cron, suspend, timezone = "UTC", timeZone = timezone } = entry;
     const state = suspend ? "is suspended; to resume it, set suspend to false" : "is active";
-    return `  schedule "${cron}" (${timeZone}) ${state}`;
+    return `  schedule "${cron}" (${timeZone})${distinguishingInputs(entry, schedule)} ${state}`;
   });
   return [summary, ...entries, ...(webhook ? ["  webhook is active"] : [])];
 }

@@ -38,3 +38,11 @@ test("no line wraps at 80 columns, and every valid name and phase stays whole", 
     }),
   );
 });
+
+test("less useful columns are omitted before a title is shortened", () => {
+  const row = ["nightly-sales-frbn6", "Running", "approve", "3m", "5m", "Sales of 2026-01-31 for the region eu"];
+  expect(fittedTableLines(["NAME", "PHASE", "GATE", "WAITING", "AGE", "TITLE"], [row], 80)).toEqual([
+    "NAME                 PHASE    GATE     TITLE",
+    "nightly-sales-frbn6  Running  approve  Sales of 2026-01-31 for the region eu",
+  ]);
+});

@@ -28,6 +28,7 @@ const minWidth = 12;
 const essential = ["NAMESPACE", "NAME", "PHASE"];
 /** The columns to omit first. A name usually starts with its Workflow, and a Pod matters only for debugging. */
 const leastUseful = ["WORKFLOW", "POD", "JOBS", "PROGRESS"];
+const lessUsefulThanTitle = ["WAITING", "SCHEDULED", "AGE"];
 
 /**
  * Like {@link tableLines}, but no line is longer than `width`. Until the table fits, this function omits empty columns,
@@ -52,9 +53,15 @@ export function fittedTableLines(headers: Cells, rows: readonly Cells[], width =
   };
 
   const optional = allColumns.filter(({ header }) => !essential.includes(header));
-  omit(leastUseful.flatMap((name) => allColumns.filter(({ header }) => header === name)));
-  shorten(optional);
-  omit(optional.toReversed());
+  const named = (names: Cells) => names.flatMap((name) => allColumns.filter(({ header }) => header === name));
+  omit(named(leastUseful));
+  // A title identifies a run, so it keeps its width until the less useful columns have been omitted.
+  const titles = optional.filter(({ header }) => header === "TITLE");
+  const others = optional.filter((column) => !titles.includes(column));
+  if (titles.some((column) => visibleColumns.has(column))) omit(named(lessUsefulThanTitle));
+  shorten(others);
+  shorten(titles);
+  omit([...others.toReversed(), ...titles]);
   shorten(allColumns);
   const [head = [], ...body] = lines.map((cells) =>
     [...visibleColumns].map((column) => cut(cells[column.index] ?? "", column.width)),

@@ -13,8 +13,9 @@ export function sessionError(cause: unknown): unknown {
 
   if (!(cause instanceof SessionEndedError)) return cause;
 
+  const name = /\bsession (\S+) is paused/.exec(cause.message)?.[1] ?? "NAME";
   const advice = /\b(is|was) paused\b/i.test(cause.message)
-    ? "Resume the session with `krt session resume NAME`."
+    ? `Resume the session with \`krt session resume ${name}\`.`
     : "Open a new session with `krt session start`.";
   return new CliError(cause.message, { cause, exitCode: exitCodes.rejected, advice });
 }

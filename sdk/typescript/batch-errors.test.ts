@@ -23,6 +23,8 @@ test.each([
   ["the item's file name", thrown("in/a b.png", "a b.png is empty"), thrown("in/c.png", "c.png is empty")],
   ["a number in the item", thrown('{"n":1}', "line 1: no part1"), thrown('{"n":2}', "line 1: no part2")],
   ["times and durations", thrown("a", "10:00:01 took 1.5s"), thrown("b", "10:00:07 took 20s")],
+  ["progress on stdout", exited("a", { stdout: "read 17 rows" }), exited("b", { stdout: "read 230 rows" })],
+  ["data", exited("a", { stdout: "x", stderr: "Error: no" }), exited("b", { stdout: "y", stderr: "Error: no" })],
   ["progress", exited("a", { stderr: "read 17 rows\nno key" }), exited("b", { stderr: "read 230 rows\nno key" })],
 ])("messages that differ only in %s form one group", (_, first, second) => {
   expect(summaryOf([first, second]).groups.map(({ count }) => count)).toEqual([2]);
@@ -47,7 +49,7 @@ test("the cause of a failed command is its final message", () => {
   expect(groups.map(({ message }) => message)).toEqual([
     "connection refused (exit code 1)",
     "Error: disk full (exit code 1)",
-    "exit code 1",
+    "some data (exit code 1)",
   ]);
 });
 
@@ -76,6 +78,12 @@ test.each([
   ],
   ["libfoo 3", exited("a", { stderr: `needs libfoo 2\n${make}` }), exited("b", { stderr: `needs libfoo 3\n${make}` })],
   ["bar.h", exited("a", { stderr: `no foo.h\n${recursive}` }), exited("b", { stderr: `no bar.h\n${recursive}` })],
+  ["expired", exited("a", { stdout: "disk is full" }), exited("b", { stdout: "password expired" })],
+  [
+    "expired",
+    exited("a", { stdout: "disk is full", stderr: "warning: deprecated" }),
+    exited("b", { stdout: "password expired", stderr: "warning: deprecated" }),
+  ],
   ["Error: b", exited("x", { stdout: "Error: a", stderr: "bye" }), exited("y", { stdout: "Error: b", stderr: "bye" })],
 ])("the different cause %s is shown", (cause, first, second) => {
   expect(summaryOf([first, first, second]).groups).toMatchObject([

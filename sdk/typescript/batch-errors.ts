@@ -2,7 +2,7 @@
 
 import type { ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
-import { findErrors } from "#api/logs/error-finder.ts";
+import { findErrors, looksLikeError } from "#api/logs/error-finder.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { resultPages } from "./batches/results.ts";
 import type { ClientContext } from "./context.ts";
@@ -47,16 +47,27 @@ export interface BatchErrors {
   readonly others: number;
 }
 
-function messageOf({ error, stdout = "", stderr = "" }: ItemResult): string {
-  if (error?.reason !== "ExitNonZero") return error?.message ?? "";
+/** The lines that explain why a command has failed. "exit code 1" is not a cause. */
+function causesOf({ error, stdout = "", stderr = "" }: ItemResult): { errors: string[]; lastOutput?: string } {
+  if (error?.reason !== "ExitNonZero") return { errors: [] };
 
-  // "exit code 1" is not a cause. Standard output usually holds data, so it counts only if it looks like an error.
   const [last] = findErrors("stderr", tailOf(stderr)).finalMessages;
   const output = findErrors("stdout", tailOf(stdout));
-  const printed =
-    output.likelyErrors.at(-1) ?? (makeError.test(last?.text ?? "") ? output.finalMessages[0] : undefined);
-  const causes = [printed, last].flatMap((cause) => cause?.text ?? []);
-  return causes.length === 0 ? error.message : `${causes.join(" … ")} (${error.message})`;
+  const [end] = output.finalMessages;
+  const printed = output.likelyErrors.at(-1) ?? (makeError.test(last?.text ?? "") ? end : undefined);
+  const errors = [printed, last].flatMap((cause) => cause?.text ?? []);
+  // After an error, the end of standard output usually holds data, or shows how far the program got.
+  return end === undefined || printed || looksLikeError(last?.text ?? "")
+    ? { errors }
+    : { errors, lastOutput: end.text };
+}
+
+const withCauses = (causes: readonly string[], { error }: ItemResult): string =>
+  causes.length === 0 ? (error?.message ?? "") : `${causes.join(" … ")} (${error?.message})`;
+
+/** Returns the error of a failed item. For a command, it includes the command's final message. */
+export function itemErrorMessage(result: ItemResult, { errors, lastOutput } = causesOf(result)): string {
+  return withCauses(lastOutput === undefined ? errors : [lastOutput, ...errors], result);
 }
 
 /** A slice would keep the whole output in memory, and a clone does not. */
@@ -88,12 +99,15 @@ export class ErrorGrouper {
     const { index } = result;
     const { reason, item = "", files } = result.error;
     const [stdout, stderr] = [tailOf(result.stdout), tailOf(result.stderr)];
-    const text = structuredClone(messageOf(result).trim().slice(0, maxOutputLength));
-    const message = oneLine(text);
+    const causes = causesOf(result);
+    const text = structuredClone(withCauses(causes.errors, result).trim().slice(0, maxOutputLength));
+    const message = oneLine(itemErrorMessage(result, causes).trim().slice(0, maxOutputLength));
 
     const hasExited = reason === "ExitNonZero";
     const scope = hasExited ? result.error.message : reason;
-    const error = instanceError(text, hasExited ? stderr : "", { item, fields: fieldsOf(item), index });
+    // Lines of output are compared without their counts, so that progress does not split a group.
+    const output = hasExited ? `${stderr}\n${causes.lastOutput ?? ""}` : "";
+    const error = instanceError(text, output, { item, fields: fieldsOf(item), index });
     let group = this.#groups.find((each) => each.scope === scope && each.matches(error));
     if (group === undefined && this.#groups.length < maxCountedGroups) {
       group = { reason, message, count: 0, examples: [], scope, error, matches: sameErrorAs(error) };

@@ -185,7 +185,7 @@ test.each([
     interrupted: interrupt.signal,
   });
   expect(text).toContain(`${gate} is waiting for approval`);
-  expect(text).toMatch(/workflow resume \S+ -n default --gate/);
+  expect(text.replaceAll(/\\\n +/g, "")).toMatch(/workflow resume \S+ -n default --gate/);
 });
 
 test("a time that the schedule has only delayed is left to the schedule", async () => {

@@ -134,7 +134,7 @@ test("krt map prints each item's output and a summary, and a retry runs only the
   );
   const first = await krt(["map", "--name", "letters", "-k", "--file", script], "a\r\nb\nc");
   expect(first).toMatchObject({ code: 1, out: "out a\nout b\nout c\n" });
-  expect(first.err).toContain("Batch letters: 2 succeeded, 1 failed.\n  item 1 (b): exit code 1\n");
+  expect(first.err).toContain("Batch letters: 2 succeeded, 1 failed.\n  item 1 (b): out b (exit code 1)\n");
   expect((await krt(["batch", "retry", "letters"])).out).toBe("Batch letters is being retried\n");
   expect(await krt(["batch", "results", "letters", "--follow"])).toEqual({ code: 0, out: first.out, err: "" });
   expect((await readFile(log, "utf8")).split("\n").sort().join("")).toBe("abbc");

@@ -128,8 +128,9 @@ test("the command that approves a gate does not choose a default answer silently
   });
   await local.until("To approve it");
   const hint = /one of: yes, no \(default: no\)\n.*note.*"none".*\n.*\n +.* (workflow resume .* --gate .*)\n/;
-  await expect.poll(() => local.out).toMatch(hint);
-  const command = hint.exec(local.out)?.[1] ?? "";
+  const joined = () => local.out.replaceAll(/\\\n +/g, "");
+  await expect.poll(joined).toMatch(hint);
+  const command = hint.exec(joined())?.[1] ?? "";
   // The temporary cluster stops when the run ends, which can be before a waiting client has read the action's result.
   expect(await krt(...command.replace("VALUE", "yes").split(" "), "--no-wait")).toMatchObject({ code: 0 });
   expect((await local.ended).out).toContain("said=yes/none");

@@ -27,7 +27,7 @@ test("krt saves a snapshot, and a paused session frees the only slot for a copy"
   expect((await krt("pause", "lab")).err).toMatch(/still open.*at most 10 GiB/s);
   await krt("exec", "lab", "rm huge");
   expect(await krt("pause", "lab")).toMatchObject({ code: 0 });
-  expect((await krt("exec", "lab", "true")).err).toContain("is paused");
+  expect((await krt("exec", "lab", "true")).err).toMatch(/is paused.*krt session resume lab`/s);
 
   await krt("start", "--name", "copy", "--snapshot", "base");
   expect((await krt("exec", "copy", "cat notes")).out).toBe("first\n");

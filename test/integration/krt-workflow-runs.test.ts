@@ -120,6 +120,9 @@ test("get shows the inputs and the approvers that the run has saved, and a comma
     code: 1,
     out: expect.stringMatching(/ was rejected by .*To ask for approval again/s),
   });
+  const { out: details } = await krt("workflow describe gated");
+  expect(details).toContain("To ask for approval again");
+  expect(details).not.toMatch(/To see the errors|After you fix/);
   expect(await krt(reject)).toMatchObject({ code: 1, err: expect.stringContaining("no waiting gate") });
   expect((await krt("workflow list")).out).toContain("1 rejected");
   expect((await krt("describe workflow/release")).out).toMatch(
