@@ -104,7 +104,7 @@ test("the grid orders runs by scheduled time, and follows a matrix instance by i
     "eu 2 failed | Succeeded - Failed Failed",
     "audit | - Failed - -",
   ]);
-  expect(await page.locator(".run-grid thead small").allInnerTexts()).toEqual(["Mar 1", "Mar 2", "Mar 3", "Mar 4"]);
+  expect(await page.locator(".run-grid thead small").allInnerTexts()).toEqual(["Mar 1", "Mar 3", "12:00", "Mar 4"]);
   await page.getByText("1 of 4 succeeded. Most failures: load (region: eu), in 2 runs.").waitFor();
   await page
     .getByRole("link", { name: "load (region: eu) in third: Failed after 3s. exit 1: <b>connection</b>" })
