@@ -112,7 +112,6 @@ export const adapters: readonly string[] = [
   "runtime/executor/confinement/paths.ts",
   "runtime/link/abstract-socket.ts",
   "runtime/link/channel.ts",
-  "runtime/link/connect.ts",
   "runtime/link/server.ts",
   "runtime/executor/memory/cgroup.ts",
   "runtime/executor/memory/limit-cgroup.ts",
