@@ -121,7 +121,7 @@ export class InstallingPods {
         pools,
         shutdownSignal: shutdown.signal,
         signal: shutdown.signal,
-        attempt: { id: { runUid: metadata.uid }, run: { metadata, spec: {} } },
+        attempt: { id: { runUid: metadata.uid }, run: { metadata, spec: {} }, installations: new Set() },
         base: { bootId: "boot" },
         install: {
           env: secret !== undefined ? [{ name: "TOKEN", valueFrom: { secretKeyRef: { name: "s", key: "k" } } }] : [],
