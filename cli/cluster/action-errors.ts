@@ -10,6 +10,7 @@ import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
 import { clusterError, nameAdvice } from "./errors.ts";
+import { gateId } from "./gate-id.ts";
 
 /** Reports a rejection by admission with exit code 1, because code 2 means that the command line is invalid. */
 export async function admissionError(thrown: unknown, cluster: ClusterContext): Promise<unknown> {
@@ -97,25 +98,27 @@ async function missingAdvice(name: string, cluster: ClusterContext): Promise<str
 }
 
 /**
- * Returns a selector for the current request of the error's gate, so that the advised command cannot approve a later
+ * Returns the option that selects the current request of the error's gate, so that the advised command cannot approve a later
  * request.
  */
 async function gateToAdvise(name: string, error: ActionError, { client, namespace }: ClusterContext): Promise<string> {
   const gate = causeIn(error, "Gate");
-  if (gate === undefined) return "name=JOB/STEP";
+  if (gate === undefined) return "--node-field-selector name=JOB/STEP";
 
   const [job = "", step = ""] = gate.split("/");
   const run = await client
     .of(workflowRuns)
     .get({ name, namespace })
     .catch(() => undefined);
-  return gateSelector(job, run?.status?.jobs?.[job]?.steps?.find((each) => each.name === step) ?? { name: step });
+  const status = run?.status?.jobs?.[job]?.steps?.find((each) => each.name === step);
+  const selector = gateSelector(job, status ?? { name: step });
+  return run && status ? `--gate ${gateId(run, selector)}` : `--node-field-selector ${selector}`;
 }
 
 /** Fills in the placeholders of the advice from the error, so that the user can paste the command. */
 function filledIn(advice: string | undefined, run: string, gate: string, error: ActionError): string | undefined {
   return advice
     ?.replace("NAME", run)
-    .replace("name=JOB/STEP", gate)
+    .replace("--gate ID", gate)
     .replace("OUTPUT", causeIn(error, "GateOutput") ?? "OUTPUT");
 }

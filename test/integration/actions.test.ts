@@ -137,9 +137,7 @@ test("suspend, resume and a gate with an output, by hand", async () => {
     code: 1,
     err: expect.stringContaining('gate a/approve requires a value for the output "who"'),
   });
-  expect(incomplete.err).toMatch(
-    /krt workflow resume gated --node-field-selector name=a\/approve,startTime=\S+Z --set-output who=VALUE\./,
-  );
+  expect(incomplete.err).toMatch(/krt workflow resume gated --gate [\da-f]{8} --set-output who=VALUE\./);
   const unknown = await krt("resume", "gated", "--node-field-selector", "nmae=a");
   expect(unknown.err).toContain('InvalidNodeFieldSelector: there is no field "nmae"');
   const opened = await krt("resume", "gated", "--node-field-selector", "name=a/approve", "--set-output", "who=alice");

@@ -99,11 +99,12 @@ test("watch, get and explain show a command that approves a gate in a called Wor
   await cluster.create(workflowRuns, workflowRun("gated", { deploy: { uses: "deploy" } }));
   const gate =
     /deploy\/prod\/approve is waiting for approval: Ship it\?\n +Approvers: anyone.*\n.*one of: yes, no\n.*\n +krt (.*)\n/;
+  const joined = (text: string) => text.replaceAll(/\\\n +/g, "");
   await expect.poll(async () => (await krt("workflow", "get", "gated")).out).toMatch(gate);
-  const [, command = ""] = gate.exec((await krt("explain", "wfr", "gated")).out) ?? [];
+  const [, command = ""] = gate.exec(joined((await krt("explain", "wfr", "gated")).out)) ?? [];
   const { env, out: watched } = fakeEnvironment();
   const watching = krtInProcess(cluster.cluster.kubeconfig, ["workflow", "watch", "gated"], { out: env.out });
-  await expect.poll(() => watched.text).toContain(`krt ${command}\n`);
+  await expect.poll(() => joined(watched.text)).toContain(`krt ${command}\n`);
   expect(await krt(...command.replace("VALUE", "yes").split(" "))).toMatchObject({ code: 0 });
   expect(await watching).toMatchObject({ code: 0 });
   expect(watched.text.match(/is waiting for approval/g)).toHaveLength(1);
