@@ -42,6 +42,7 @@ function syncRun(agent: AgentContext, run: Run): void {
 async function start(agent: AgentContext): Promise<void> {
   // 1. Resume the Runs of the previous agent process, and stop the programs that have lost their Run.
   await startWatches(agent);
+  agent.workspaces.noteInherited();
   await recover(agent);
   agent.state.hasRecovered = true;
 

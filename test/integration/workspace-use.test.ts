@@ -100,6 +100,20 @@ test("lost files are detected before the controller has recorded that the worksp
   expect(await fixture.untilFinished("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
+test("the first Run of a workspace that waited for this Pod to start needs no list of Runs", async () => {
+  const workspaces = fixture.client.of(persistentWorkspaces);
+  const waiting = await workspaces.create({ metadata: { name: "waiting", namespace }, spec: { runtime: "bash" } });
+  await fixture.createRun("first", { workspace: { name: "waiting" } });
+  await restart();
+  fixture.api.counters.reset();
+
+  const status = { phase: "Bound" as const, boundPod: fixture.identity.name, boundPodUID: fixture.identity.uid };
+  await workspaces.update({ ...waiting, status }, "status");
+  await fixture.assign("first");
+  expect(await fixture.untilFinished("first")).toMatchObject({ phase: "Succeeded" });
+  expect(fixture.api.counters.count("list", "runs.kruntimes.io")).toBe(0);
+});
+
 test("a Run on an earlier Pod with the same name does not count as a use of this Pod's workspace", async () => {
   const now = fixture.clock.now();
   await fixture.move("writer", { type: "ASSIGN", pod: fixture.identity.name, podUID: "earlier", now });

@@ -33,6 +33,8 @@ export class Workspaces {
   readonly #view: WorkspaceView;
   /** UIDs of workspaces in which a Run of this process was prepared. */
   readonly #used = new Set<string>();
+  /** UIDs of workspaces that were already bound to this Pod when this process began. */
+  readonly #inherited = new Set<string>();
   /** Names of workspaces whose directory is being removed. */
   readonly #removing = new Set<string>();
   /**
@@ -70,6 +72,11 @@ export class Workspaces {
 
     const { phase = "Pending" } = workspace.status ?? {};
     return phase === "Bound" ? undefined : `workspace ${name} is ${phase} and is not accepting new Runs`;
+  }
+
+  /** Records the workspaces that an earlier agent process may have used. Call it once the view is complete. */
+  noteInherited(): void {
+    for (const { metadata } of this.#view.values()) this.#inherited.add(metadata.uid);
   }
 
   /** Records that a program started by an earlier agent process uses or has used the named workspace. */
@@ -124,18 +131,16 @@ export class Workspaces {
    * Whether a Run has used the workspace. `lastUsedTime` shows only that a Run referenced it, and that Run may have
    * ended before it started. If this process has seen no Run, the only proof is a finished Run that was claimed here.
    *
-   * The common case needs no request: the workspace is newer than this process, and has no directory and no
-   * `lastUsedTime`. All other cases are checked, because the controller may not have recorded the use yet.
+   * The common case needs no request: the workspace was bound after this process began, and has no directory.
    */
   async #wasUsed({ metadata, status }: PersistentWorkspace, exists: boolean): Promise<boolean> {
     if (this.#used.has(metadata.uid) || status?.restoreTime !== undefined) return true;
-
-    const createdAt = parseTime(metadata.creationTimestamp) ?? 0;
-    if (status?.lastUsedTime === undefined && !exists && createdAt > this.#since) return false;
+    if (!this.#inherited.has(metadata.uid) && !exists) return false;
 
     const { client, self } = this.#deps;
     const fieldSelector = `status.assignedPod=${self.pod}`;
     const { items } = await client.of(runs).list({ namespace: self.namespace, fieldSelector });
+    const createdAt = parseTime(metadata.creationTimestamp) ?? 0;
     const bound = parseTime(status?.boundTime) ?? 0;
     // This process would know if a Run that it claimed had created the directory. Such a Run was cancelled or failed
     // before that point.
