@@ -1,9 +1,10 @@
 import { archivable, archivedResource, archivedWorkflowRuns, archiveGroup, archiveVersion } from "#api/archive/api.ts";
+import { artifactsGroup, artifactsSubresource, artifactsVersion } from "#api/artifacts/download-api.ts";
 import { uploadsGroup, uploadsVersion } from "#api/artifacts/upload-api.ts";
 import { resultsGroup, resultsVersion } from "#api/batches/results-api.ts";
 import { functionsGroup, functionsVersion } from "#api/functions/api.ts";
 import { logsGroup, logsVersion } from "#api/logs/api.ts";
-import { batches, runs, runtimes } from "#api/resources.ts";
+import { batches, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { sessionsGroup, sessionsVersion } from "#api/sessions/api.ts";
 
 interface Subresource {
@@ -72,10 +73,14 @@ export const groups = {
     kind: "RuntimeUpload",
     verbs: ["create"],
   }),
-  results: groupWith(resultsGroup, resultsVersion, [
-    ...resourcesOf(batches, { subresource: "results", kind: "BatchResults" }),
-    ...resourcesOf(runtimes, { subresource: "reader", kind: "RuntimeReader" }),
-  ]),
+  results: groupOf(resultsGroup, resultsVersion, batches, { subresource: "results", kind: "BatchResults" }),
+  artifacts: groupWith(
+    artifactsGroup,
+    artifactsVersion,
+    [runs, workflowRuns].flatMap((holder) =>
+      resourcesOf(holder, { subresource: artifactsSubresource, kind: "Artifact" }),
+    ),
+  ),
   archive: groupWith(archiveGroup, archiveVersion, [
     ...archivable.map(archivedResource).map(({ kind, plural }) => ({
       name: plural,

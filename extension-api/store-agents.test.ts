@@ -24,11 +24,21 @@ test("a connection that breaks before the request is ready fails only that reque
   const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
   const spec = { containers: [{ name: "runtimed", args: ["--artifact-claim=a"] }] };
   const pod = { metadata: { name: "a", uid: "1", annotations: currentAgent }, spec, status };
-  const client = { of: () => ({ list: async () => ({ items: [pod] }) }) } as unknown as Client;
-  const request = { path: "/", store: "claim a", body: body.promise, purpose: "read" };
-  await expect(
-    callStoreAgent({ client, clock: new VirtualClock(), link }, { namespace: "n", name: "r" }, request),
-  ).rejects.toMatchObject({ code: 503, message: expect.stringContaining("could read: read ECONNRESET") });
+  const client = {
+    of: () => ({ list: async () => ({ items: [pod] }), get: async () => undefined }),
+  } as unknown as Client;
+  const request = {
+    namespace: "n",
+    runtime: "r",
+    path: "/",
+    store: "claim a",
+    body: body.promise,
+    problem: "could not read",
+  };
+  await expect(callStoreAgent({ client, clock: new VirtualClock(), link }, request)).rejects.toMatchObject({
+    code: 503,
+    message: expect.stringContaining("could not read: read ECONNRESET"),
+  });
 });
 
 test("only Pods with the right store and a recent agent are asked", async () => {
@@ -47,13 +57,13 @@ test("only Pods with the right store and a recent agent are asked", async () => 
       { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
     );
   const link = ({ name }: { readonly name: string }) => Promise.reject(new Error(`asked ${name}`));
-  const request = { path: "/", store: "bucket b", body: {}, purpose: "read" };
-  const send = () => callStoreAgent({ client: plane.client, clock: new VirtualClock(), link }, runtime, request);
+  const request = { namespace: "default", runtime: "r", path: "/", store: "bucket b", body: {}, problem: "no luck" };
+  const send = () => callStoreAgent({ client: plane.client, clock: new VirtualClock(), link }, request);
   await add("no-store", "agent");
   await add("other-store", '--artifact-bucket={"bucket":"b","prefix":"old"}');
   await add("invalid", '--artifact-bucket={"bucket":"b","prefix":1}');
   await add("old-release", '--artifact-bucket={"bucket":"b"}', { [annotations.agentVersion]: "9" });
-  await expect(send()).rejects.toMatchObject({ reason: "NoAgent" });
+  await expect(send()).rejects.toThrow('no Pod of Runtime "r" has the store');
   await add("right", '--artifact-bucket={"bucket":"b"}');
   await expect(send()).rejects.toThrow("asked right");
 });

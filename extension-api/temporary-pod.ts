@@ -1,11 +1,10 @@
 /** Requests the Pod of `controllers/runtime-pool/reader.ts`, so that a user needs no permission beyond reading. */
-import type { ArtifactStoreSpec, Runtime } from "#api/kinds/runtime.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
 import { findCondition } from "#api/status/conditions.ts";
-import { type Pod, pods } from "#kube/builtin.ts";
+import type { Pod } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
-import { storeAccess, storeOfPod } from "#stores/descriptors.ts";
 import type { Clock } from "#system/ports.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 
@@ -13,20 +12,6 @@ import { parseTime, timestamp } from "#util/time.ts";
 const lifetimeMs = 600_000;
 /** A Pod or a pool that is not ready after this many milliseconds may be stuck, for example on a full cluster. */
 const startupMs = 60_000;
-
-/** Includes the endpoint and the credentials, so that a bucket with the same name elsewhere is another store. */
-const accessKey = (store: ArtifactStoreSpec | undefined): string => JSON.stringify(storeAccess(store)?.args ?? []);
-
-/** Returns the Pods of all Runtimes in the namespace that use this Runtime's store. */
-export async function listPodsOfStore(
-  client: Client,
-  { metadata: { namespace }, spec }: Runtime,
-  options: { readonly labelSelector: string; readonly signal?: AbortSignal },
-): Promise<Pod[]> {
-  // The API server's cache is recent enough, because several agents are tried and clients retry.
-  const { items } = await client.of(pods).list({ namespace, resourceVersion: "0", ...options });
-  return items.filter((pod) => accessKey(storeOfPod(pod)) === accessKey(spec.artifactStore));
-}
 
 /** Whether a Pod has been ready for so long that its agent cannot still be starting. */
 export function isLongReady({ metadata, status }: Pod, now: number): boolean {
@@ -39,21 +24,25 @@ export function isLongReady({ metadata, status }: Pod, now: number): boolean {
 /**
  * Whether an agent should respond soon without a temporary Pod.
  *
- * @param podsOfStore the Pods that use the Runtime's store
+ * @param candidates the Pods of any Runtime that could serve the request
+ * @param ownPods all Pods of the Runtime
  */
-export function isAgentExpected({ metadata, status }: Runtime, podsOfStore: readonly Pod[], now: number): boolean {
+export function isAgentExpected(
+  { status }: Runtime,
+  { candidates, ownPods }: { readonly candidates: readonly Pod[]; readonly ownPods: readonly Pod[] },
+  now: number,
+): boolean {
   const isRecent = (time: string | null | undefined) => now - (parseTime(time ?? undefined) ?? 0) < startupMs;
-  const remaining = podsOfStore.filter((pod) => pod.metadata.deletionTimestamp === undefined);
+  const isRemaining = (pod: Pod) => pod.metadata.deletionTimestamp === undefined;
   const isReadyOrStarting = (pod: Pod) => {
     const ready = findCondition(pod.status?.conditions, "Ready");
     return ready?.status === "True" || isRecent(ready?.lastTransitionTime ?? pod.metadata.creationTimestamp);
   };
 
-  if (remaining.some(isReadyOrStarting)) return true;
+  if (candidates.filter(isRemaining).some(isReadyOrStarting)) return true;
 
   // Between the deletion of a Pod and the creation of its replacement, only the Runtime shows that one is coming.
-  const hasPods = remaining.some((pod) => pod.metadata.labels?.[labels.runtime] === metadata.name);
-  if (hasPods || !status?.desiredReplicas) return false;
+  if (ownPods.some(isRemaining) || !status?.desiredReplicas) return false;
 
   const ready = findCondition(status.conditions, "Ready");
   return ready?.status !== "False" || isRecent(ready.lastTransitionTime);

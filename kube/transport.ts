@@ -55,7 +55,7 @@ export interface Transport {
   stream<T = unknown>(request: ApiRequest): Promise<AsyncIterable<T>>;
   /** Streams the raw bytes of a response that is not JSON, such as a container log. Not available in process. */
   streamBytes?(request: ApiRequest): Promise<AsyncIterable<Buffer>>;
-  /** Opens a WebSocket through the API server (port-forward, sessions). Not available in process. */
+  /** Opens a WebSocket through the API server for a session. Not available in process. */
   openSocket?(request: SocketRequest): Promise<MessageSocket>;
   /** Sends bytes once, and returns the response whatever its status. Not available in process. */
   exchange?(request: RawRequest): Promise<RawResponse>;

@@ -5,7 +5,6 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { withExtensions } from "#apiserver/extensions.ts";
 import { bearerCheck } from "#apiserver/http/bearer.ts";
 import { createFront } from "#apiserver/http/front.ts";
-import { portForward } from "#apiserver/http/port-forward.ts";
 import { type OnExchange, recordApi, recordHttp } from "#apiserver/http/recorder.ts";
 import { type ApiServer, createApiServer } from "#apiserver/index.ts";
 import { clientLibraryModels } from "#apiserver/openapi/model-files.ts";
@@ -20,7 +19,8 @@ import type { Client } from "#kube/resource.ts";
 import type { BasePorts } from "#system/ports.ts";
 import { localAdmission, localMutation } from "./admission.ts";
 import { localArchiveApi } from "./archive-api.ts";
-import { startLocalFunctions } from "./functions.ts";
+import { directRoutes } from "./direct-routes.ts";
+import { startLocalRouter } from "./functions.ts";
 import { startLocalGateway } from "./gateway.ts";
 import { controllerUser, tokenUser } from "./identities.ts";
 import { localLogs } from "./logs/index.ts";
@@ -30,7 +30,6 @@ import type { NodeLayout } from "./node/layout.ts";
 import { nodeLayout } from "./node/layout.ts";
 import { PodLogs } from "./node/pod-logs.ts";
 import { openSocketRoot } from "./node/socket-root.ts";
-import { podPort } from "./pod-ports.ts";
 import { localResults } from "./results.ts";
 import { localPortUrls, serveLocalPorts } from "./session-ports.ts";
 import { sessionUpgrades } from "./session-upgrades.ts";
@@ -120,10 +119,10 @@ export async function serveApi(
     extensions,
     podLog: localPodLogs({ client, clock, layout, logs }),
   });
-  const ports = portForward({ authorized, resolve: podPort(client, layout) });
-  const upgrades = sessionUpgrades(new SessionRelay(client, link), authorized, ports);
-  const { router, serve: direct } = await startLocalFunctions({ ...deps, link });
+  const upgrades = sessionUpgrades(new SessionRelay(client, link), authorized);
+  const router = await startLocalRouter({ ...deps, link });
   cleanup.defer(() => router.close());
+  const direct = await directRoutes({ ...deps, link, router });
   const endpoint = await state.serve(onExchange === undefined ? front : recordHttp(front, onExchange), {
     upgrades,
     direct,

@@ -6,26 +6,24 @@ import { failure, StatusError } from "#kube/transport.ts";
 
 const form = new RegExp(`^${sessionsRoot}/${sessionsVersion}/namespaces/([^/]+)/runs/([^/]+)/session$`);
 
-/** Serves `GET .../runs/NAME/session` as a WebSocket, and passes every other upgrade to `others`. */
+/** Serves `GET .../runs/NAME/session` as a WebSocket. */
 export function sessionUpgrades(
   sessions: SessionRelay,
   authorized: (authorization: string | undefined) => boolean,
-  others: Upgrades,
 ): Upgrades {
   return {
     async upgrade(request, socket) {
       const [, namespace, name] = form.exec(request.path) ?? [];
-      if (namespace === undefined || name === undefined) return others.upgrade(request, socket);
-
       const { headers } = request.incoming;
       if (!authorized(headers.authorization)) throw new StatusError(failure(401, "Unauthorized", "Unauthorized"));
+      if (namespace === undefined || name === undefined) {
+        const message = `${request.path} does not support connection upgrades; only runs/session does. Programs on a local cluster run on this machine, so connect to their ports directly`;
+        throw new StatusError(failure(404, "NotFound", message));
+      }
 
       socket.unshift(request.head);
       await sessions.relay({ namespace, name, headers, ...anyWorkspace }, () => socket);
     },
-    close() {
-      others.close();
-      sessions.close();
-    },
+    close: () => sessions.close(),
   };
 }

@@ -22,9 +22,6 @@ const maxPartLength = Math.ceil(uploadPartBytes / 3) * 4;
 /** The maximum size of a request as JSON, in bytes. */
 export const maxUploadRequestBytes = maxPartLength + 1024;
 
-/** The reason of a 503 response when the store has no agent. The annotation `kruntimes.io/read-until` starts one. */
-export const noAgentReason = "NoAgent";
-
 const path = (namespace: string, runtime: string) =>
   `namespaces/${encodeURIComponent(namespace)}/runtimes/${encodeURIComponent(runtime)}/upload`;
 

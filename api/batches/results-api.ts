@@ -13,10 +13,6 @@ export const resultsRoot = `/apis/${resultsGroup}`;
 export const resultsPath = <Namespace extends string, Name extends string>(namespace: Namespace, batch: Name) =>
   `${resultsRoot}/${resultsVersion}/namespaces/${namespace}/batches/${batch}/results` as const;
 
-/** The path that requests a temporary Pod for a Runtime's store, without permission to change the Runtime. */
-export const readerPath = <Namespace extends string, Name extends string>(namespace: Namespace, runtime: Name) =>
-  `${resultsRoot}/${resultsVersion}/namespaces/${namespace}/runtimes/${runtime}/reader` as const;
-
 /** The path to which the run-extension-api posts a request for results on an agent. */
 export const agentResultsPath = "/results";
 

@@ -14,6 +14,8 @@ export type CauseReason =
   | "NodeAnswer"
   /** No agent of this Runtime's store has responded yet. One is starting, so the client should repeat the request. */
   | "NoAgent"
+  /** No Runtime has the store of an artifact. The cause holds a message. */
+  | "ArtifactNotReadable"
   /** This Run was deleted while its log was read. */
   | "RunDeleted"
   /** The caller lacks the `use` permission on this NAMESPACE/WORKSPACE. */

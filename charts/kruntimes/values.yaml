@@ -153,8 +153,8 @@ webhook:
     validDays: 3650
 
 # The extension API server serves the logs of Runs (`logs.kruntimes.io`), sessions (`sessions.kruntimes.io`), function calls
-# (`functions.kruntimes.io`), uploads (`uploads.kruntimes.io`) and the results of Batches (`results.kruntimes.io`) through the
-# Kubernetes API server. All replicas serve requests.
+# (`functions.kruntimes.io`), uploads (`uploads.kruntimes.io`), the results of Batches (`results.kruntimes.io`) and artifacts
+# (`artifacts.kruntimes.io`) through the Kubernetes API server. All replicas serve requests.
 # As with any aggregated API, no namespace in the cluster can be deleted while all replicas are unavailable.
 runExtensionAPI:
   # Installs the extension API server. Only one release in a cluster can own these APIs, so set this to `false` for any other

@@ -40,7 +40,7 @@ export const addArtifact: AddCommand = (parent, env, end) => {
   const download = artifact
     .command("download")
     .description(
-      "Downloads an artifact through one of the Runtime's Pods, and verifies its size and digest. Without ARTIFACT, downloads all artifacts of the run into a directory. An interrupted download resumes where it stopped.",
+      "Downloads an artifact, and verifies its size and digest. Without ARTIFACT, downloads all artifacts of the run into a directory. An interrupted download resumes where it stopped.",
     )
     .argument("<NAME>", "name of a Run or a WorkflowRun")
     .argument("[ARTIFACT]", "name of the artifact, JOB/ARTIFACT, or JOB/STEP/ARTIFACT for a failed step")

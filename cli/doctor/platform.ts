@@ -62,7 +62,7 @@ export const components: Check = async (context) => {
 
 export const apiServices: Check = (context) =>
   Promise.all(
-    ["logs", "sessions", "functions", "uploads", "results"].map(async (group) => {
+    ["logs", "sessions", "functions", "uploads", "results", "artifacts"].map(async (group) => {
       const name = `v1alpha1.${group}.kruntimes.io`;
       const found = await ignoreNotFound(
         read<{ status: { conditions?: Condition[] } }>(context, `/apis/apiregistration.k8s.io/v1/apiservices/${name}`),

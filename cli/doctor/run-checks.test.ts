@@ -36,6 +36,7 @@ const healthyCluster: Record<string, object | undefined> = {
   "functions.kruntimes.io": service("True"),
   "uploads.kruntimes.io": service("True"),
   "results.kruntimes.io": service("True"),
+  "artifacts.kruntimes.io": service("True"),
   "/leases": lease(-9000),
 };
 

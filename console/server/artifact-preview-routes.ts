@@ -41,7 +41,7 @@ export function addArtifactPreviewRoutes(app: FastifyInstance, callerOf: CallerO
     if (ref.type === "Directory" && ref.sizeBytes > maxDirectoryBytes) throw tooLarge(ref.name, maxDirectoryBytes);
 
     const open = async () => {
-      const body = await streamArtifact(caller, request.params, entry, deps);
+      const body = await streamArtifact(caller, entry, deps);
       // A preview may need only the start of the artifact.
       finished(reply.raw, () => body.destroy());
       return body;

@@ -18,7 +18,7 @@ const Lifetime = Type.Object({
   deletedArtifacts: WorkflowRunStatus.properties.deletedArtifacts,
 });
 
-/** Streams artifacts from the Pod to the browser, using the caller's permissions. */
+/** Streams artifacts to the browser, using the caller's permissions. */
 export function addArtifactRoutes(app: FastifyInstance, callerOf: CallerOf, deps: ArtifactDeps): void {
   addArtifactPreviewRoutes(app, callerOf, deps);
 
@@ -72,7 +72,7 @@ export function addArtifactRoutes(app: FastifyInstance, callerOf: CallerOf, deps
       const caller = await callerOf(request);
       deps.limits.hold("stream", caller, reply.raw);
       const entry = await findEntry(caller.client, request.params);
-      const body = await streamArtifact(caller, request.params, entry, deps);
+      const body = await streamArtifact(caller, entry, deps);
       const { name, type, sizeBytes } = entry.ref;
       const fileName = type === "Directory" && !/\.(tgz|tar\.gz)$/.test(name) ? `${name}.tar.gz` : name;
       return (

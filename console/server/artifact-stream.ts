@@ -1,16 +1,23 @@
-/** Streams an artifact from its Pod, for as long as the caller has the permissions to read it. */
+/** Streams an artifact, for as long as the caller has the permissions to read it. */
 import { PassThrough, type Readable } from "node:stream";
+import { artifactsGroup, artifactsSubresource } from "#api/artifacts/download-api.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { drained } from "#process/drained.ts";
-import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
+import {
+  type ArtifactEntry,
+  addressOf,
+  artifactsOfRun,
+  artifactsOfWorkflowRun,
+  fullName,
+} from "#sdk/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import type { DownloadFiles, PartialFile } from "#sdk/artifacts/download.ts";
 import type { Cancel, Clock, Random } from "#system/ports.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import { notLoggedIn } from "./login.ts";
-import { isCallerAllowed, type ResourceAttributes, reviewPeriodically } from "./permissions.ts";
+import { type ResourceAttributes, reviewPeriodically } from "./permissions.ts";
 import type { UserLimits } from "./user-limits.ts";
 
 export interface ArtifactPath {
@@ -29,12 +36,10 @@ export interface ArtifactDeps {
 /** Resolves when the first bytes have arrived. Destroying the stream ends the download. */
 export async function streamArtifact(
   caller: Caller,
-  path: ArtifactPath,
   entry: ArtifactEntry,
   { clock, random }: ArtifactDeps,
 ): Promise<Readable> {
   const { client } = caller;
-  const permissions = await permissionsInUse(client, path);
   const body = new PassThrough();
   // An error before the download starts is reported in the response. After that, the connection is simply closed.
   body.on("error", () => {});
@@ -45,7 +50,7 @@ export async function streamArtifact(
   };
 
   const abortController = new AbortController();
-  const cancelChecks = whileAuthorized(caller, permissions, clock, fail);
+  const cancelChecks = whileAuthorized(caller, permissionsInUse(entry), clock, fail);
   body.once("close", () => {
     cancelChecks();
     abortController.abort();
@@ -65,18 +70,10 @@ export async function streamArtifact(
 /** Makes browsers save a response as a file, even if the user opens its URL. */
 export const attachment = (fileName: string): string => `attachment; filename*=UTF-8''${encodeURIComponent(fileName)}`;
 
-/**
- * The verb that port forwarding needs depends on the Kubernetes version, so the download keeps requiring the verbs that
- * the user has now.
- */
-async function permissionsInUse(
-  client: Client,
-  { resource, namespace, name }: ArtifactPath,
-): Promise<ResourceAttributes[]> {
-  const portForward = { group: "", resource: "pods", subresource: "portforward", namespace };
-  const candidates = ["get", "create"].map((verb) => ({ ...portForward, verb }));
-  const allowed = await Promise.all(candidates.map((permission) => isCallerAllowed(client, permission)));
-  return [{ verb: "get", group: runs.group, resource, namespace, name }, ...candidates.filter((_, at) => allowed[at])];
+function permissionsInUse(entry: ArtifactEntry): ResourceAttributes[] {
+  const { resource, namespace, name } = addressOf(entry);
+  const read = { verb: "get", group: runs.group, resource, namespace, name };
+  return [read, { ...read, group: artifactsGroup, subresource: artifactsSubresource }];
 }
 
 /** Calls `end` when the caller loses a permission or the login expires. */
@@ -105,7 +102,7 @@ export async function findEntry(
       : resource === "workflowruns"
         ? artifactsOfWorkflowRun(await client.of(workflowRuns).get(where))
         : [];
-  const found = entries.find((entry) => (entry.job === undefined ? entry.name : `${entry.job}/${entry.name}`) === path);
+  const found = entries.find((entry) => fullName(entry) === path);
   if (found === undefined) throw notFound(`${name} has no artifact ${path}`);
   return found;
 }

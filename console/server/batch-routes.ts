@@ -112,7 +112,7 @@ export function addBatchRoutes(
     async (request, reply) => {
       const { client } = await callerOf(request);
       const { namespace, name } = request.params;
-      const { spec, status } = await client.of(batches).get({ namespace, name });
+      const { status } = await client.of(batches).get({ namespace, name });
       const indexes = formatIndexes(lowest(unpackIndexes(status?.ledger?.failed), maxFailures));
       if (indexes === "") return [];
 
@@ -123,7 +123,7 @@ export function addBatchRoutes(
       for (let page: ResultsPage | undefined; page?.more !== false && clock.monotonic() < deadline; ) {
         const selection = { indexes, failed: "true", cursor: page?.cursor };
         const read = { method: "GET", path: resultsPath(namespace, name), query: selection } as const;
-        const send = () => requestFromStore<ResultsPage>({ client, clock, namespace }, spec.runtime, read);
+        const send = () => requestFromStore<ResultsPage>(client, read);
         page = await awaitAgent({ clock, onAwaitingAgent() {} }, send, disconnected.signal);
         for (const line of page.results.split("\n").filter(Boolean)) {
           const { stdout: _stdout, outputs: _outputs, stderr = "", ...result } = JSON.parse(line) as ItemResult;

@@ -3,6 +3,7 @@
  * not keep this service from reading all the others in the cluster.
  */
 
+import { getOver } from "#agent-link/http-over.ts";
 import { agentReplicaPagePath, type PastReplica, replicaPageName } from "#api/functions/past-replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { labels } from "#api/labels.ts";
@@ -10,12 +11,11 @@ import { runtimes } from "#api/resources.ts";
 import { logBudgetOf } from "#api/runtimes/spec.ts";
 import { readAll } from "#files/bytes.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
-import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
-import { getOver } from "#sdk/artifacts/http-over.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { LogUnavailableError, NoAgentError } from "../logs/ports.ts";
-import type { StoreAgentDeps } from "../store-agents.ts";
+import { agentsAmong } from "../running-agents.ts";
+import { type StoreAgentDeps, withAgent } from "../store-agents.ts";
 import { describeWait, isLongReady, requestTemporaryPod } from "../temporary-pod.ts";
 
 /** The number of agents to try for one page, and how long each has to respond, in milliseconds. */
@@ -86,25 +86,21 @@ async function startAgent(
   return new NoAgentError(runtime.metadata.name, message);
 }
 
-async function fetchPage(
-  { link, clock }: StoreAgentDeps,
-  { metadata, status }: Pod,
-  { metadata: { namespace = "", uid } }: FunctionResource,
+function fetchPage(
+  deps: StoreAgentDeps,
+  pod: Pod,
+  { metadata: { uid } }: FunctionResource,
   name: string,
   signal: AbortSignal,
 ): Promise<PastReplica[] | undefined> {
-  const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
-  const cancel = clock.after(responseTimeoutMs, () => connection.destroy(new Error("the agent did not respond")));
-  try {
+  return withAgent(deps, pod, responseTimeoutMs, async (connection) => {
     const { code, body } = await getOver(connection, agentReplicaPagePath(uid, name), {}, signal);
     const text = (await readAll(body)).toString();
+    connection.destroy();
     if (code === 404) return undefined;
     if (code !== 200) throw new Error(text.slice(0, 500));
     // The records select the log that a user receives, so an agent must not be able to invent them.
     if (replicaPageName(uid, text) !== name) throw new Error("the agent returned a different page");
     return JSON.parse(text);
-  } finally {
-    cancel();
-    connection.destroy();
-  }
+  });
 }

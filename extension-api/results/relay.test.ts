@@ -19,7 +19,7 @@ test("without Pods, results are read through another Runtime with the same store
         metadata: { namespace, name: runtime, labels: { [labels.runtime]: runtime }, annotations: currentAgent },
         spec: { containers: [{ name: "runtimed", image: "x", args: [`--artifact-claim=${claimName}`] }] },
       },
-      { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
+      { phase: "Running", conditions: [{ type: "Ready", status: "True", lastTransitionTime: "2000-01-01T00:00:00Z" }] },
     );
   const ledger = { pending: "", failed: "", segments: "0", chunks: [], nextChunk: 2 };
   const metadata = { namespace, name: "job" };

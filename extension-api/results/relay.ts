@@ -6,13 +6,11 @@ import { noStore, readLedger } from "#api/batches/ledger.ts";
 import { agentResultsPath, type JobFiles, type ResultsRequest } from "#api/batches/results-api.ts";
 import { type ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
-import type { Runtime } from "#api/kinds/runtime.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { checkSchema } from "#api/schema/check.ts";
-import { causes } from "#api/status/causes.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { callPeerAgent, callStoreAgent, hasNoAgent, type StoreAgentDeps } from "../store-agents.ts";
-import { describeWait, requestTemporaryPod } from "../temporary-pod.ts";
+import { isNoAgent } from "#sdk/logs/await-agent.ts";
+import { callStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 const maxWaitMs = 1000;
 
@@ -50,27 +48,28 @@ export async function relayResults(
   const store = batch.status?.ledger?.segments ? batch.status.ledger.store : undefined;
   const isEarly = query.wait === "true" && awaitsResults(batch);
   const body = Promise.resolve(isEarly ? withFirstResults(deps, batch) : batch).then((last) => requestOf(last, query));
-  const request = { path: agentResultsPath, body, purpose: "read the results" };
-  const readFrom = (store: string | undefined) => callStoreAgent<ResultsPage>(deps, runtime, { ...request, store });
+  const readFrom = (store: string | undefined) =>
+    callStoreAgent<ResultsPage>(deps, {
+      namespace,
+      runtime: runtime.name,
+      store,
+      path: agentResultsPath,
+      body,
+      // A Batch without results is about to start the Runtime's Pods.
+      mayStartPod: !isEarly,
+      problem: "could not read the results",
+    });
   try {
     return await readFrom(store);
   } catch (error) {
     if (error instanceof StatusError && error.code === 400) throw error;
 
     // The Runtime is read only to explain a failure, which keeps a request to the API server out of every page.
-    const found = await deps.client.of(runtimes).get(runtime);
-    const current = describeStore(found.spec.artifactStore);
-    const readFromPeer = (noAgent: StatusError) =>
-      callPeerAgent<ResultsPage>(deps, found, { ...request, store: current }).then(
-        (page) => page ?? Promise.reject(noAgent),
-      );
+    const current = describeStore((await deps.client.of(runtimes).get(runtime)).spec.artifactStore);
     if (store !== undefined && store !== current) {
       // The data may have been copied to the new store.
-      const copy = readFrom(current).catch((cause: unknown) =>
-        hasNoAgent(cause) ? readFromPeer(cause) : Promise.reject(cause),
-      );
-      return copy.catch((cause: unknown) => {
-        if (current !== undefined && hasNoAgent(cause)) return startAgent(deps, found, cause);
+      return readFrom(current).catch((cause: unknown) => {
+        if (current !== undefined && isNoAgent(cause)) throw cause;
         throw conflict(
           `are in ${store}, which is no longer the artifact store of Runtime "${runtime.name}"; restore its spec.artifactStore to read them`,
         );
@@ -83,27 +82,12 @@ export async function relayResults(
       );
     }
 
-    // The Batch is about to start the Runtime's Pods, so the client must not request a temporary Pod.
     if (isEarly && error instanceof StatusError && error.code === 503) {
       throw new StatusError(failure(503, "ServiceUnavailable", `Batch "${name}" has no results yet; try again later`));
     }
 
-    if (!hasNoAgent(error)) throw error;
-
-    return readFromPeer(error).catch((cause: unknown) =>
-      hasNoAgent(cause) ? startAgent(deps, found, cause) : Promise.reject(cause),
-    );
+    throw error;
   }
-}
-
-/** Requests a temporary Pod, and asks the client to retry. If that fails, the client can request the Pod itself. */
-async function startAgent(deps: StoreAgentDeps, runtime: Runtime, noAgent: StatusError): Promise<never> {
-  await requestTemporaryPod(deps, runtime).catch(() => Promise.reject(noAgent));
-
-  // With the reason `NoAgent`, a client would patch the Runtime, which a user who can only read may not do.
-  const message = `the results are temporarily unavailable: ${describeWait(runtime)}`;
-  const details = causes({ NoAgent: runtime.metadata.name });
-  throw new StatusError(failure(503, "ServiceUnavailable", message, details), noAgent.retryAfterMs);
 }
 
 const requestOf = (batch: Batch, query: ResultsQuery): ResultsRequest => ({

@@ -1,8 +1,7 @@
-import { readerPath, resultsPath } from "#api/batches/results-api.ts";
+import { resultsPath } from "#api/batches/results-api.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import type { Api } from "../server/https-server.ts";
 import type { StoreAgentDeps } from "../store-agents.ts";
-import { requestReader } from "./reader-pod.ts";
 import { relayResults } from "./relay.ts";
 
 /** Each request holds a page in memory. */
@@ -16,8 +15,5 @@ export function addResultsRoutes(api: Api, deps: StoreAgentDeps): void {
     { onRequest: async ({ caller }, reply) => void reply.raw.once("close", slots.take(caller.user)) },
     // kubectl adds the parameter `timeout`, which is meant for the API server.
     ({ params, query: { timeout: _, ...query } }) => relayResults(deps, params, query),
-  );
-  api.get<{ Params: { namespace: string; name: string } }>(readerPath(":namespace", ":name"), ({ params }) =>
-    requestReader(deps, params),
   );
 }

@@ -59,11 +59,15 @@ test("both forms of discovery list runs without verbs, and the get verb on its l
       },
       {
         metadata: { name: "results.kruntimes.io" },
+        versions: [{ resources: [{ resource: "batches", verbs: [], subresources: [{ subresource: "results" }] }] }],
+      },
+      {
+        metadata: { name: "artifacts.kruntimes.io" },
         versions: [
           {
             resources: [
-              { resource: "batches", verbs: [], subresources: [{ subresource: "results" }] },
-              { resource: "runtimes", verbs: [], subresources: [{ subresource: "reader" }] },
+              { resource: "runs", verbs: [], subresources: [{ subresource: "proxy", verbs: ["get"] }] },
+              { resource: "workflowruns", verbs: [], subresources: [{ subresource: "proxy", verbs: ["get"] }] },
             ],
           },
         ],

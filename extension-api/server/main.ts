@@ -12,6 +12,7 @@ import { AccessControl } from "#serving/access/access.ts";
 import { FunctionRouter } from "#serving/functions/router.ts";
 import { ArchiveReader } from "../archive/reader.ts";
 import { addArchiveRoutes } from "../archive/routes.ts";
+import { artifactApi } from "../artifacts/routes.ts";
 import { withPastReplicas } from "../functions/past-replicas.ts";
 import { functionApi } from "../functions/routes.ts";
 import { groups } from "../groups.ts";
@@ -95,6 +96,7 @@ export async function main(args: readonly string[]): Promise<void> {
           requestHeaders: () => requestHeaders,
         }),
       );
+      app.register(artifactApi({ client, clock, link, userOf: ({ caller }) => caller.user }));
       addUploadRoutes(app, { client, clock, link });
       addResultsRoutes(app, { client: clientWithArchive, clock, link });
       addArchiveRoutes(app, reader, clock);

@@ -4,10 +4,10 @@ import { runtimes } from "#api/resources.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { maxInlineArchiveBytes } from "#api/sources/folder.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { callPeerAgent, callStoreAgent, hasNoAgent, type StoreAgentDeps } from "../store-agents.ts";
+import { callStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 /**
- * Passes an authorized request of the Upload API to an agent of the Runtime, or else to another agent of its store.
+ * Passes an authorized request of the Upload API to an agent of the Runtime's store.
  *
  * @throws StatusError
  */
@@ -21,8 +21,7 @@ export async function relayUpload(
     throw new StatusError(failure(400, "BadRequest", `${problem.field || "the request body"}: ${problem.message}`));
   }
 
-  const runtime = await deps.client.of(runtimes).get({ namespace, name });
-  const { spec } = runtime;
+  const { spec } = await deps.client.of(runtimes).get({ namespace, name });
   if (spec.artifactStore === undefined) {
     const message =
       `Runtime "${name}" has no artifact store, so it cannot accept an upload; set spec.artifactStore in the Runtime. ` +
@@ -31,12 +30,12 @@ export async function relayUpload(
   }
 
   const store = describeStore(spec.artifactStore);
-  const request = { path: agentUploadPath, store, body, purpose: "accept the upload" };
-  try {
-    return await callStoreAgent(deps, { namespace, name }, request);
-  } catch (error) {
-    const response = hasNoAgent(error) ? await callPeerAgent<UploadResponse>(deps, runtime, request) : undefined;
-    if (response === undefined) throw error;
-    return response;
-  }
+  return callStoreAgent(deps, {
+    namespace,
+    runtime: name,
+    store,
+    path: agentUploadPath,
+    body,
+    problem: "could not store the upload",
+  });
 }

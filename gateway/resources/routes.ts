@@ -12,7 +12,6 @@ import { type KindRecord, kindRecords, type Verb } from "#api/kind-records.ts";
 import { batches } from "#api/resources.ts";
 import { Closed, Count, Flag, PassThrough } from "#api/schema/contract.ts";
 import { Enum } from "#api/schema/kind.ts";
-import { withArchive } from "#kube/archive-client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { addRoute, type Route } from "#process/routes.ts";
 import { requestFromStore } from "#sdk/source/upload.ts";
@@ -159,10 +158,8 @@ function upstreamOf(route: Route, { method, params, query, body }: FastifyReques
 export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRouteDeps, "random">): void {
   addRoute(gateway, resultsRoute, ({ params: { namespace, name }, query, raw }) =>
     deps.callers.as(tokenOf(authorizationOf(raw)), async (client) => {
-      // The name of the Runtime is needed to request a Pod if it has scaled to zero.
-      const { spec } = await withArchive(client).of(batches).get({ namespace, name });
       const request = { method: "GET", path: resultsPath(namespace, name), query: { ...query } } as const;
-      return requestFromStore<ResultsPage>({ client, clock: deps.clock, namespace }, spec.runtime, request);
+      return requestFromStore<ResultsPage>(client, request);
     }),
   );
   const routes = Object.values(kindRecords).flatMap(({ resource, gatewayVerbs }) =>

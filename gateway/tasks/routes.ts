@@ -5,6 +5,7 @@ import { IdempotencyHeaders, RunRequest, Task, WaitQuery } from "#api/gateway/ta
 import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { Closed, Text } from "#api/schema/contract.ts";
+import { causes } from "#api/status/causes.ts";
 import { withArchive } from "#kube/archive-client.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
@@ -12,7 +13,7 @@ import { watchObject } from "#kube/watch-object.ts";
 import { addRoute } from "#process/routes.ts";
 import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, readArtifact } from "#sdk/artifacts/artifacts.ts";
-import { artifactNotReadable, findArtifact } from "#sdk/artifacts/find-artifact.ts";
+import { findArtifact } from "#sdk/artifacts/find-artifact.ts";
 import { cancelRun, hasRunEnded } from "#sdk/runs/runs.ts";
 import { taskOf } from "#sdk/tasks/task.ts";
 import { tokenOf } from "#serving/access/access.ts";
@@ -236,8 +237,8 @@ async function sendArtifact(
     (error: unknown) => {
       if (!(error instanceof ArtifactNotReadableError)) throw error;
 
-      const causes = [{ reason: artifactNotReadable, message: error.message }];
-      throw new StatusError(failure(503, "ServiceUnavailable", error.message, { causes }), 1000, { cause: error });
+      const details = causes({ ArtifactNotReadable: error.message });
+      throw new StatusError(failure(503, "ServiceUnavailable", error.message, details), 1000, { cause: error });
     },
   );
   const { sizeBytes, digest, contentType = "application/octet-stream" } = entry.ref;

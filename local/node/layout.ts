@@ -13,9 +13,7 @@ export interface NodeLayout {
   podVolume(podUid: string, volume: string): string;
   /** The directory that represents a mounted Secret or ConfigMap. */
   podReference(podUid: string, kind: ReferenceKind, name: string): string;
-  /** The socket on which a Pod's agent serves artifacts. It is a socket because all Pods share this machine's ports. */
-  artifactSocket(podUid: string): string;
-  /** The socket on which a Pod's agent serves sessions and functions. */
+  /** The socket on which a Pod's agent serves. It is a socket because all Pods share this machine's ports. */
   serviceSocket(podUid: string): string;
   /** Socket of a Pod's executor. Its path also identifies the processes that the executor starts. */
   executorSocket(podUid: string): string;
@@ -48,7 +46,6 @@ export function nodeLayout(stateDirectory: string, socketRoot = stateDirectory):
     podDirectory,
     podVolume: (uid, volume) => `${volume === podVolumes.socket ? sockets(uid) : podDirectory(uid)}/${volume}`,
     podReference: (uid, kind, name) => `${podDirectory(uid)}/references/${referencePaths[kind]}/${name}`,
-    artifactSocket: (uid) => `${sockets(uid)}/artifacts.sock`,
     serviceSocket: (uid) => `${sockets(uid)}/services.sock`,
     executorSocket: (uid) => `${sockets(uid)}/${podVolumes.socket}/executor.sock`,
     claim: (namespace, name) => `${stateDirectory}/claims/${namespace}/${name}`,

@@ -143,7 +143,6 @@ function planContainer(
 
   const result = args.map((arg) => {
     // Keep it outside the Pod's volumes, which its programs can read.
-    if (arg.startsWith("--artifact-port=")) return `--artifact-socket=${layout.artifactSocket(pod.metadata.uid)}`;
     if (arg.startsWith("--service-port=")) return `--service-socket=${layout.serviceSocket(pod.metadata.uid)}`;
 
     const flag = /^(--[a-z-]+=)(.*)$/s.exec(arg);

@@ -18,9 +18,9 @@ test("a long directory gets a link that fits every socket, is reused after a cra
   const { path } = openSocketRoot(directory, "secret", clock);
   const restarted = openSocketRoot(directory, "secret", clock);
   expect([restarted.path, realpathSync(path)]).toEqual([path, realpathSync(directory)]);
-  const { artifactSocket, serviceSocket, executorSocket, podVolume } = nodeLayout(directory, path);
+  const { serviceSocket, executorSocket, podVolume } = nodeLayout(directory, path);
   const uid = crypto.randomUUID();
-  for (const socket of [artifactSocket, serviceSocket, executorSocket]) expect(socket(uid).length).toBeLessThan(105);
+  for (const socket of [serviceSocket, executorSocket]) expect(socket(uid).length).toBeLessThan(105);
   expect(`${podVolume(uid, "socket")}/executor.sock`).toBe(executorSocket(uid));
   expect(podVolume(uid, "workspace")).toBe(`${directory}/pods/${uid}/workspace`);
   restarted.close();

@@ -40,9 +40,7 @@ export interface AgentFlags {
   /** Where allowed Secrets and ConfigMaps are mounted; absent when the Runtime lists none. */
   readonly references: string | undefined;
   readonly identity?: RuntimeIdentity | undefined;
-  /** Where stored artifacts are served; absent when they are not. */
-  readonly artifactAddress: AgentAddress | undefined;
-  /** Where sessions and functions are served; absent when they are not. */
+  /** Where sessions, functions and stored data are served; absent when they are not. */
   readonly serviceAddress: AgentAddress | undefined;
   /** The installation whose components may call that port. */
   readonly installation?: Installation;
@@ -78,8 +76,8 @@ const flagNames = [
   "cluster-uid",
   "previous-clusters",
   ...storeFlagNames,
+  // This flag has no effect. A local cluster runs the Pod templates of earlier releases with the current agent.
   "artifact-port",
-  "artifact-socket",
   "references",
   "identity",
   "service-port",
@@ -116,8 +114,7 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
     ),
     references: values.references,
     identity: parseIdentityFlag(values.identity),
-    artifactAddress: agentAddress("artifact", values["artifact-port"], values["artifact-socket"]),
-    serviceAddress: agentAddress("service", values["service-port"], values["service-socket"]),
+    serviceAddress: agentAddress(values["service-port"], values["service-socket"]),
     port: values.port === undefined ? undefined : portFlag("agent", "port", values.port),
     ...installationFlag("agent", values.installation),
     isolatedPodFile: values["one-run"],

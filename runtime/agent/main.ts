@@ -24,8 +24,6 @@ import { countedStore, type StoreErrors } from "#stores/counted.ts";
 import { openStore } from "#stores/drivers.ts";
 import { createLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { type Agent, createAgent } from "./agent.ts";
-import { createArtifactServer } from "./artifacts/artifact-server.ts";
-import { listenForArtifacts } from "./artifacts/artifact-server-http.ts";
 import { collectionMarks } from "./artifacts/collection-marks.ts";
 import { openIsolatedPod } from "./attempts/isolated-pod.ts";
 import { CacheKeeper } from "./caches/cache-keeper.ts";
@@ -85,13 +83,6 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       spool: new LogSpool(keptLogs.spool),
       keepsEmpty: isIsolated,
     });
-  if (store !== undefined && flags.artifactAddress !== undefined) {
-    listenForArtifacts(
-      flags.artifactAddress,
-      createArtifactServer({ client, clock: ports.clock, store, namespace: owner.namespace }),
-      ports,
-    );
-  }
 
   if (flags.isReader) {
     process.once("SIGTERM", () => process.exit(0));

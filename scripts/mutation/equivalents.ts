@@ -107,10 +107,4 @@ export const equivalents: readonly Equivalent[] = [
     replacements: ['["Stryker was here"]'],
     why: forTypes,
   },
-  {
-    file: "sdk/typescript/artifacts/port-forward.ts",
-    line: "if (channel === data) return bytes;",
-    replacements: ["true"],
-    why: "one port has two channels, and the other one was dealt with",
-  },
 ];

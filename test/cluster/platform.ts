@@ -92,6 +92,7 @@ async function logsAvailable(): Promise<void> {
     "v1alpha1.functions.kruntimes.io",
     "v1alpha1.uploads.kruntimes.io",
     "v1alpha1.results.kruntimes.io",
+    "v1alpha1.artifacts.kruntimes.io",
     "--for=condition=Available",
     "--timeout=60s",
   ]);

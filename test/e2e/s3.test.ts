@@ -77,10 +77,7 @@ test.runIf(ownCluster)(
     const rules = [
       onRuns("get"),
       { apiGroups: ["logs.kruntimes.io"], resources: ["runs/log"], verbs: ["get"] },
-      { apiGroups: ["kruntimes.io"], resources: ["runtimes"], verbs: ["list"] },
-      { apiGroups: ["results.kruntimes.io"], resources: ["runtimes/reader"], verbs: ["get"] },
-      { apiGroups: [""], resources: ["pods"], verbs: ["list"] },
-      { apiGroups: [""], resources: ["pods/portforward"], verbs: ["get", "create"] },
+      { apiGroups: ["artifacts.kruntimes.io"], resources: ["runs/proxy"], resourceNames: ["look"], verbs: ["get"] },
     ];
     await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace, "ann", rules) }));
     expect(await krt.run(["logs", "-n", namespace, "look"])).toMatchObject({ code: 0, stdout: "searched\n" });
@@ -93,6 +90,16 @@ test.runIf(ownCluster)(
     const { code, stderr } = await krt.run(["artifact", "download", "-n", namespace, "look", "a", "--to", file]);
     expect(code, stderr).toBe(0);
     expect(await readFile(file, "utf8")).toBe("searched\n");
+
+    // Only the named Run is allowed for ann, and the view role allows every Run and WorkflowRun.
+    const artifacts = `/apis/artifacts.kruntimes.io/v1alpha1/namespaces/${namespace}`;
+    const getAs = (user: string, path: string) => kubectl(["get", "--raw", `${artifacts}/${path}`, "--as", user]);
+    expect(await getAs("ann", "runs/look/proxy/a")).toBe("searched\n");
+    await expect(getAs("ann", "workflowruns/demo/proxy/build/dist.tgz")).rejects.toThrow(/forbidden/i);
+    await expect(getAs("vera", "runs/look/proxy/a")).rejects.toThrow(/forbidden/i);
+    await kubectl(["create", "rolebinding", "vera", "-n", namespace, "--clusterrole=view", "--user=vera"]);
+    await expect.poll(() => getAs("vera", "runs/look/proxy/a"), { timeout: 30_000 }).toBe("searched\n");
+    expect(await getAs("vera", "workflowruns/demo/proxy/build/dist.tgz")).not.toBe("");
 
     const deletion = { annotations: { [annotations.artifactsDeleted]: status?.completionTime } };
     await client.of(runs).patch({ namespace, name: "look" }, { metadata: deletion });

@@ -4,14 +4,12 @@ import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { downloadPath } from "#api/artifacts/download-api.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { type Artifacts, createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
-import { getOver } from "#sdk/artifacts/http-over.ts";
-import { forwardPort } from "#sdk/artifacts/port-forward.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
@@ -121,38 +119,20 @@ test("an agent that is killed serves again after its restart", async () => {
   expect(await readFile(join(directory, "again.txt"), "utf8")).toBe("again\n");
 });
 
-test("a user who can port-forward to a Pod can read only what a Run or WorkflowRun records", async () => {
-  await cluster.create(runs, bashRun("owner", "echo x > $KRUNTIME_ARTIFACTS_DIR/x.txt"));
+test("a plain request gets an artifact by its name, and only through the object that lists it", async () => {
+  await cluster.create(runs, bashRun("owner", "echo '<html>' > \"$KRUNTIME_ARTIFACTS_DIR/50% ä?#;.html\""));
   await cluster.create(runs, bashRun("stranger", "true"));
-  const owner = await cluster.finished("owner");
+  await cluster.finished("owner");
   await cluster.finished("stranger");
-  const [pod] = await cluster.pods("bash");
-  const download = async (query: string) => {
-    const connection = await forwardPort(
-      cluster.transport,
-      { namespace, name: pod?.metadata.name ?? "" },
-      podPorts.artifacts,
-    );
-    const { code, body } = await getOver(connection, `/runs/${owner.metadata.uid}/artifacts/x.txt${query}`, {});
-    for await (const _ of body);
-    return code;
+  const get = async (name: string, artifact: string, headers = {}) => {
+    const path = downloadPath({ resource: "runs", namespace, name, artifact });
+    const response = (await cluster.transport.exchange?.({ method: "GET", path, headers })) ?? expect.unreachable();
+    return { code: response.statusCode, type: response.headers["content-type"], text: await response.body.text() };
   };
 
-  expect(await download("?run=owner")).toBe(200);
-  expect(await download("?run=stranger")).toBe(404);
-  expect(await download("")).toBe(400);
-});
-
-test("other Pod ports, and Pods that are not running, are rejected with a message", async () => {
-  const [pod] = await cluster.pods("bash");
-  const name = pod?.metadata.name ?? "";
-  await expect(forwardPort(cluster.transport, { namespace, name }, 8080)).rejects.toMatchObject({
-    code: 400,
-    message: expect.stringContaining(`forwards only port ${podPorts.artifacts}`),
-  });
-  await expect(forwardPort(cluster.transport, { namespace, name: "nobody" }, podPorts.artifacts)).rejects.toMatchObject(
-    {
-      code: 404,
-    },
-  );
+  const file = "50% ä?#;.html";
+  expect(await get("owner", file)).toEqual({ code: 200, type: "application/octet-stream", text: "<html>\n" });
+  expect(await get("owner", file, { range: "bytes=1-4" })).toMatchObject({ code: 206, text: "html" });
+  expect(await get("stranger", file)).toMatchObject({ code: 404 });
+  expect(await get("stranger", `../../owner/proxy/${file}`)).toMatchObject({ code: 404 });
 });

@@ -71,7 +71,7 @@ const components: Record<string, Component> = {
     kind: "agent",
     files: ["rbac/agent.yaml"],
     elsewhere: {
-      "get workflowruns.kruntimes.io": "who downloads an artifact of a WorkflowRun (artifact-server.ts)",
+      "get workflowruns.kruntimes.io": "who downloads an artifact of a WorkflowRun (recorded-artifact.ts)",
       "create referencereviews.archive.kruntimes.io": "the aggregated API (sim-archive.ts)",
       "get archivedworkflowruns.archive.kruntimes.io": "to serve the artifacts of archived runs",
       "get archivedruns.archive.kruntimes.io": "the same",

@@ -5,12 +5,12 @@ export type AgentAddress = { readonly port: number; readonly host?: string } | {
 const isPort = (text: string) => /^\d{1,5}$/.test(text) && Number(text) <= 65_535;
 
 /**
- * Reads `--WHAT-port` and `--WHAT-socket`.
+ * Reads `--service-port` and `--service-socket`.
  * @returns undefined when it is not served
  */
-export function agentAddress(description: string, port: string | undefined, socket: string | undefined) {
+export function agentAddress(port: string | undefined, socket: string | undefined) {
   if (socket !== undefined) return { socket };
   if (port === undefined) return undefined;
-  if (!isPort(port)) throw new Error(`kruntimes agent: --${description}-port=${port} is not a valid port`);
+  if (!isPort(port)) throw new Error(`kruntimes agent: --service-port=${port} is not a valid port`);
   return { port: Number(port) };
 }

@@ -1,4 +1,4 @@
-/** Adapter for the port that serves the sessions, functions and stored logs of all Runs, and accepts uploads. */
+/** Adapter for the port that serves the sessions, functions, artifacts and stored logs of all Runs, and accepts uploads. */
 
 import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
@@ -26,6 +26,7 @@ import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from 
 import type { ArtifactStore } from "#stores/port.ts";
 import { receiveUpload } from "#stores/uploads.ts";
 import type { Clock, Logger } from "#system/ports.ts";
+import type { ArtifactRoute } from "../artifacts/artifact-route.ts";
 import { readResults } from "../batches/read-results.ts";
 import { serveCall } from "../functions/call-route.ts";
 import { functionOf } from "../functions/create.ts";
@@ -75,6 +76,7 @@ export interface ServicePortDeps {
   /** Rejects if the files of a batch job must no longer be served. */
   readonly requireFiles?: (files: JobFiles) => Promise<void>;
   readonly readReplicaPage?: ReadReplicaPage;
+  readonly serveArtifact?: ArtifactRoute | undefined;
   readonly maxConnections?: number;
   /** Ports that sessions must not expose, in addition to the agent's own. */
   readonly reservedPorts?: readonly number[];
@@ -121,7 +123,7 @@ function guardedServer(
   return { server, isFrom };
 }
 
-/** Serves sessions and functions to both callers, and stored logs, uploads and results to the run-extension-api. */
+/** Serves sessions and functions to both callers, and stored data to the run-extension-api. */
 export async function serveServices(address: ServiceAddress, deps: ServicePortDeps): Promise<ServicePort> {
   const { find, keeper, store, readReplicaPage, maxConnections = defaultMaxConnections } = deps;
   const { server, isFrom } = guardedServer(address, deps.logger);
@@ -131,6 +133,7 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     if (await isFrom(request, ...callerNames)) protect(response);
     if ((await isFrom(request, ...callerNames)) && serveCall(request, response, (uid) => functionOf(find(uid)))) return;
     if (await isFrom(request, "run-extension-api")) {
+      if (deps.serveArtifact?.(request, response)) return;
       if (keeper && serveKeptLog(request, response, keeper)) return;
       if (readReplicaPage && serveReplicaPage(request, response, readReplicaPage)) return;
       if (store && serveStoreRequest(storeRoutes, request, response, store, deps.clock)) return;

@@ -1,7 +1,5 @@
 """The wait for a Pod that needs a new node."""
 
-import json
-
 import pytest
 
 from kruntimes import Cluster, StatusError, retries, sync_logs, sync_transport, sync_uploads
@@ -9,7 +7,6 @@ from kruntimes.requests import json_request
 
 from test_responses import NO_AGENT, READABLE, Response, serving
 
-NO_POD: Response = (503, {}, json.dumps({"reason": "NoAgent"}))
 OK: Response = (200, {}, "{}")
 
 
@@ -17,19 +14,20 @@ OK: Response = (200, {}, "{}")
 def each_pause_takes_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
     pauses: list[float] = []
     monkeypatch.setattr(retries, "monotonic", lambda: 60.0 * len(pauses))
-    for module in (sync_logs, sync_transport, sync_uploads):
+    for module in (sync_logs, sync_transport):
         monkeypatch.setattr(module, "sleep", pauses.append)
 
 
 def upload(cluster: Cluster) -> None:
+    cluster._api.retry_timeout = 120
     sync_uploads.upload_sender(cluster._api, "default", "gpu")({})
 
 
 def test_an_upload_waits_for_a_new_node_and_explains_the_wait(caplog: pytest.LogCaptureFixture) -> None:
-    with serving(*[NO_POD, OK] * 12, OK) as (cluster, _):
+    with serving(*[NO_AGENT] * 12, OK) as (cluster, _):
         upload(cluster)
-    assert ['Runtime "gpu"' in message for message in caplog.messages] == [True]
-    with serving(*[NO_POD, OK] * 20, OK) as (cluster, _), pytest.raises(StatusError):
+    assert ["waiting for a Pod" in message for message in caplog.messages] == [True]
+    with serving(*[NO_AGENT] * 20, OK) as (cluster, _), pytest.raises(StatusError):
         upload(cluster)
 
 

@@ -1,15 +1,17 @@
 """Responses from proxies and restarting servers, which a healthy cluster does not send."""
 
+import hashlib
 import json
 from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from threading import Thread
 
 import httpx
 import pytest
 
-from kruntimes import Cluster, StatusError, sync_logs, sync_readers
+from kruntimes import Cluster, StatusError, sync_logs
 from kruntimes.endpoints import Endpoints, Server
 from kruntimes.errors import ArtifactNotReadableError, NoAgentError
 from kruntimes.functions import ApiServerFunctions
@@ -133,9 +135,18 @@ def test_a_log_that_is_rejected_or_unavailable_is_an_error(response: Response) -
         list(cluster.task_logs("a"))
 
 
-@pytest.mark.parametrize("codes", [[200], [404, 200], [403, 403]])
-def test_a_download_patches_the_runtime_only_if_the_server_starts_no_pod(codes: list[int]) -> None:
-    with serving(*((code, {}, "{}") for code in codes)) as (cluster, paths):
-        with pytest.raises(ArtifactNotReadableError, match="runtimes/reader") if codes[-1] == 403 else nullcontext():
-            sync_readers._start_reader(cluster._api, "bash", "no Pod")
-    assert [path.rpartition("/runtimes/")[2] for path in paths] == ["bash/reader", "bash"][: len(codes)]
+def run_with(content: str) -> Response:
+    ref = {"name": "a b", "digest": f"sha256:{hashlib.sha256(content.encode()).hexdigest()}"}
+    return (200, {}, json.dumps({"status": {"artifactRefs": [ref]}}))
+
+
+def test_a_download_through_the_api_server_resumes(tmp_path: Path) -> None:
+    with serving(run_with("hello"), (200, {"content-length": "5"}, "hel"), (206, {}, "lo")) as (cluster, paths):
+        cluster.download_task_artifact("task", "a b", tmp_path / "a")
+    assert (tmp_path / "a").read_text() == "hello"
+    assert paths[1:] == ["/apis/artifacts.kruntimes.io/v1alpha1/namespaces/functions/runs/task/proxy/a%20b"] * 2
+
+
+def test_a_download_fails_if_no_agent_starts(tmp_path: Path) -> None:
+    with serving(run_with("hello"), NO_AGENT) as (cluster, _), pytest.raises(ArtifactNotReadableError, match="no agent"):
+        cluster.download_task_artifact("task", "a b", tmp_path / "a")

@@ -1,4 +1,5 @@
 import { lookupName } from "#api/archive/api.ts";
+import type { ArtifactAddress } from "#api/artifacts/download-api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -46,15 +47,13 @@ export function artifactsOfWorkflowRun(run: WorkflowRun): ArtifactEntry[] {
   );
 }
 
-/**
- * Returns the path and query to request from an agent, or `undefined` if the reference does not point to a Run's
- * artifact.
- */
-export function agentPath({ ref, holder }: Pick<ArtifactEntry, "ref" | "holder">): string | undefined {
-  const { filesystem, s3 } = ref.location;
-  const [, runUid, name] = /(?:^|\/)runs\/([^/]+)\/artifacts\/([^/]+)$/.exec(filesystem?.path ?? s3?.key ?? "") ?? [];
-  if (runUid === undefined || name === undefined) return undefined;
+/** Returns the name of an artifact, after its job if it has one. */
+export const fullName = ({ job, name }: ArtifactEntry): string => (job === undefined ? name : `${job}/${name}`);
 
-  const query = new URLSearchParams({ [holder.kind === "Run" ? "run" : "workflowRun"]: holder.name });
-  return `/runs/${encodeURIComponent(runUid)}/artifacts/${encodeURIComponent(name)}?${query}`;
+/** Returns how the Artifact API identifies an artifact. */
+export function addressOf(entry: ArtifactEntry): ArtifactAddress {
+  const { kind, namespace, name } = entry.holder;
+  // The artifact of a failed step has a job, although only the step's Run lists it.
+  if (kind === "Run") return { resource: "runs", namespace, name, artifact: entry.name };
+  return { resource: "workflowruns", namespace, name, artifact: fullName(entry) };
 }

@@ -1,19 +1,16 @@
+import { artifactsGroup, downloadPath } from "#api/artifacts/download-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { podPorts } from "#api/runtimes/pod-layout.ts";
-import { readAll } from "#files/bytes.ts";
+import { causeIn } from "#api/status/causes.ts";
 import { statusError } from "#kube/http-status.ts";
 import type { Client } from "#kube/resource.ts";
-import { unlessSilent, withSilenceLimit } from "#kube/silence.ts";
-import { isTransient, StatusError, TransportError } from "#kube/transport.ts";
-import type { AwaitAgentDeps } from "#sdk/logs/await-agent.ts";
+import { isTransient, type RawResponse, StatusError, TransportError } from "#kube/transport.ts";
+import { type AwaitAgentDeps, awaitAgent, isNoAgent } from "#sdk/logs/await-agent.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
 import { backoff } from "#util/backoff.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { type ArtifactEntry, agentPath, artifactsOfRun, artifactsOfWorkflowRun } from "./artifact-refs.ts";
+import { type ArtifactEntry, addressOf, artifactsOfRun, artifactsOfWorkflowRun } from "./artifact-refs.ts";
 import { Download, type DownloadFiles } from "./download.ts";
-import { getOver, type HttpResponse } from "./http-over.ts";
-import { forwardPort } from "./port-forward.ts";
 
 export type { ArtifactEntry } from "./artifact-refs.ts";
 export { ArtifactDamagedError } from "./download.ts";
@@ -68,6 +65,9 @@ const maxBackoffMs = 5000;
 /** A download that receives nothing for this many milliseconds resumes on a new connection. */
 const silenceMs = 120_000;
 
+/** How the API server rejects a path of an API that it does not know. */
+const unserved = /could not find the requested resource|^404 page not found/;
+
 export function createArtifacts(deps: ArtifactsDeps): Artifacts {
   return {
     ofRun: artifactsOfRun,
@@ -94,7 +94,7 @@ export function createArtifacts(deps: ArtifactsDeps): Artifacts {
 }
 
 /**
- * Returns the bytes of an artifact from a Pod that has access to its store. The caller must verify the size and digest.
+ * Returns the bytes of an artifact from the offset `start`. The caller must verify the size and digest.
  * @throws ArtifactNotReadableError, StatusError, TransportError
  */
 export function readArtifact(
@@ -103,7 +103,7 @@ export function readArtifact(
   signal?: AbortSignal,
   start = 0,
 ): Promise<AsyncIterable<Uint8Array>> {
-  return open(deps, entry, start, 0, { signal });
+  return open(deps, entry, start, { signal });
 }
 
 async function rejectExisting({ files }: ArtifactsDeps, path: string, { overwrite }: DownloadOptions): Promise<void> {
@@ -111,17 +111,17 @@ async function rejectExisting({ files }: ArtifactsDeps, path: string, { overwrit
   throw new ArtifactNotReadableError(`${path} already exists; choose another file, or overwrite it`);
 }
 
-/** Tries each Pod in turn until the download is complete or stops making progress. */
+/** Resumes until the download is complete or stops making progress. */
 async function receive(
   deps: ArtifactsDeps,
   entry: ArtifactEntry,
   download: Download,
   { signal, onProgress }: DownloadOptions,
 ): Promise<void> {
-  for (let tries = 0, emptyAttempts = 0; !download.complete; tries++) {
+  for (let emptyAttempts = 0; !download.complete; ) {
     const before = download.size;
     try {
-      await download.receive((start) => open(deps, entry, start, tries, { signal, onProgress }));
+      await download.receive((start) => open(deps, entry, start, { signal, onProgress }));
       if (!download.complete) throw new TransportError("the connection closed before the download was complete");
     } catch (error) {
       signal?.throwIfAborted();
@@ -139,49 +139,56 @@ async function receive(
   }
 }
 
-/** Streams the bytes from offset `start`, from a Pod with access to the store. */
+/** Streams the bytes from the offset `start`. If the store has no agent, it waits until one has started. */
 async function open(
   deps: ReaderDeps,
   entry: ArtifactEntry,
   start: number,
-  tries: number,
   { signal, onProgress }: DownloadOptions,
 ): Promise<AsyncIterable<Uint8Array>> {
-  const { client, clock } = deps;
-  const { ref, holder } = entry;
-  const path = agentPath(entry);
-  if (path === undefined)
-    throw new ArtifactNotReadableError(`the reference to artifact ${ref.name} has no valid location`);
-
-  // The import is lazy, because krt does not need the stores at startup.
-  const { findReaders } = await import("./artifact-pods.ts");
-  const headers = { "if-match": `"${ref.digest}"`, ...(start > 0 && { range: `bytes=${start}-` }) };
-  const { namespace } = holder;
-  const request = async (
-    skipSandboxed: boolean,
-  ): Promise<{ readonly pod: string; readonly response: HttpResponse }> => {
-    const readers = await findReaders(deps, namespace, ref, { signal, skipSandboxed });
-    if ("problem" in readers) throw new ArtifactNotReadableError(readers.problem);
-
-    const pod = readers.pods[tries % readers.pods.length] ?? "";
-    try {
-      const connection = await forwardPort(client.transport, { namespace, name: pod }, podPorts.artifacts, signal);
-      const limit = { clock, ms: silenceMs, what: `Pod ${pod}`, onSilence: () => void connection.destroy() };
-      const response = await unlessSilent(getOver(connection, path, headers, signal), limit);
-      return { pod, response: { ...response, body: withSilenceLimit(response.body, limit) } };
-    } catch (error) {
-      // Only an attempt shows whether a RuntimeClass supports port forwarding.
-      if (readers.mayBeSandboxed && error instanceof TransportError && !signal?.aborted) return request(true);
-      throw error;
-    }
-  };
-
-  const { pod, response } = await request(false);
-  if (response.code !== (start > 0 ? 206 : 200)) {
-    throw await responseError(`artifact ${ref.name} from Pod ${pod}`, response, clock.now());
+  try {
+    const { body } = await awaitAgent(deps, () => request(deps, entry, start, signal), signal);
+    return counted(body, start, entry.ref.sizeBytes, onProgress);
+  } catch (error) {
+    signal?.throwIfAborted();
+    const isUnreadable =
+      error instanceof StatusError && (isNoAgent(error) || causeIn(error.status.details, "ArtifactNotReadable"));
+    throw isUnreadable ? new ArtifactNotReadableError(error.message, { cause: error }) : error;
   }
+}
 
-  return counted(response.body, start, ref.sizeBytes, onProgress);
+/** Sends one request of the Artifact API. @throws StatusError, TransportError */
+async function request(
+  { client: { transport }, clock }: ReaderDeps,
+  entry: ArtifactEntry,
+  start: number,
+  signal: AbortSignal | undefined,
+): Promise<RawResponse> {
+  const path = downloadPath(addressOf(entry));
+  // A Retry can replace an artifact while it is being downloaded.
+  const headers = { "if-match": `"${entry.ref.digest}"`, ...(start > 0 && { range: `bytes=${start}-` }) };
+  for (let renew = false; ; renew = true) {
+    const response = await transport.exchange?.({ method: "GET", path, headers, signal, silenceMs, renew });
+    if (response === undefined) throw new TypeError("this transport does not support downloads");
+
+    const { statusCode: code, headers: received, body } = response;
+    if (code === (start > 0 ? 206 : 200)) return response;
+    // The body would be the whole artifact.
+    if (code === 200)
+      throw new ArtifactNotReadableError(
+        `cannot resume the download of ${entry.name}, because a proxy has removed the Range header`,
+      );
+
+    const text = await body.text().catch(() => "");
+    if (code === 401 && !renew) continue;
+    if (code === 404 && unserved.test(text)) {
+      throw new ArtifactNotReadableError(
+        `the cluster does not serve the API ${artifactsGroup}; upgrade the Helm release, with runExtensionAPI.enabled=true`,
+      );
+    }
+
+    throw statusError(`artifact ${entry.name}`, code, text, received["retry-after"]?.toString(), clock.now());
+  }
 }
 
 async function* counted(
@@ -202,11 +209,4 @@ async function* counted(
       cause: error,
     });
   }
-}
-
-/** Converts an unsuccessful response to an error. */
-async function responseError(subject: string, { code, headers, body }: HttpResponse, now: number): Promise<Error> {
-  const retryAfter = headers["retry-after"];
-  const text = (await readAll(body)).toString("utf8");
-  return statusError(subject, code, text, Array.isArray(retryAfter) ? retryAfter[0] : retryAfter, now);
 }

@@ -1,10 +1,5 @@
 import { failure, StatusError } from "#kube/transport.ts";
-import type { ArtifactEntry } from "./artifact-refs.ts";
-
-/** The reason of the cause with which the gateway reports an ArtifactNotReadableError. */
-export const artifactNotReadable = "ArtifactNotReadable";
-
-const fullName = ({ job, name }: ArtifactEntry) => (job === undefined ? name : `${job}/${name}`);
+import { type ArtifactEntry, fullName } from "./artifact-refs.ts";
 
 /**
  * Returns the artifacts that a name can mean. An output of the Workflow takes precedence over the artifacts of jobs.

@@ -199,11 +199,11 @@ export class OutputFolder {
 }
 
 /** Returns a function that yields the content of a file. One request usually has many files. */
-function contentReader({ metadata, spec }: Batch, context: ClientContext, signal: AbortSignal | undefined) {
+function contentReader({ metadata }: Batch, context: ClientContext, signal: AbortSignal | undefined) {
   const path = resultsPath(context.namespace, metadata.name);
   const request = withRetries<string, ResultsPage>(
     context.clock,
-    (files) => requestFromStore(context, spec.runtime, { method: "GET", path, query: { files } }, signal),
+    (files) => requestFromStore(context.client, { method: "GET", path, query: { files } }, signal),
     true,
   );
   const pages = new BoundedMap<string, Buffer>(cachedPages);

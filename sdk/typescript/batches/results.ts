@@ -50,7 +50,7 @@ export async function* resultPages(
   const request = { method: "GET", path, parse: pageParser(), ...(signal && { signal }) } as const;
   const read = withRetries<ResultsQuery, ParsedPage>(
     clock,
-    (query) => requestFromStore(context, batch.spec.runtime, { ...request, query }),
+    (query) => requestFromStore(context.client, { ...request, query }),
     true,
   );
   // Asking for the first page before it exists lets the server connect to an agent while the first items run. If this

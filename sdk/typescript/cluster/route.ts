@@ -22,7 +22,7 @@ export function apiServerRoute(context: ClientContext, once: ClientContext, call
     },
     waitForTask: async (name, signal) => taskOf(await waitFor(runs, name, (run) => taskOf(run).done, signal, context)),
     abandonTask: async (name) => void (await cancelRun(name, "aborted by its creator", once).catch(() => {})),
-    // An upload handles a missing Pod itself.
+    // An upload retries its requests itself.
     upload: (runtime) => uploadThroughApi(once, runtime),
     download: (entry, path) =>
       createArtifacts({ ...once, files: systemDownloadFiles }).download(entry, path, { overwrite: true }),

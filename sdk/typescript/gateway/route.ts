@@ -1,6 +1,6 @@
+import { causeIn } from "#api/status/causes.ts";
 import { StatusError } from "#kube/transport.ts";
 import { ArtifactNotReadableError } from "#sdk/artifacts/artifacts.ts";
-import { artifactNotReadable } from "#sdk/artifacts/find-artifact.ts";
 import type { Route } from "#sdk/client-deps.ts";
 import { NoClusterError } from "#sdk/cluster/connection.ts";
 import type { FunctionRoute } from "#sdk/functions/client.ts";
@@ -23,9 +23,8 @@ export function gatewayRoute(gateway: Gateway, tasks: TaskApi, namespace: string
           ? at`/tasks/${holder.name}/artifacts/${name}`
           : at`/workflowruns/${holder.name}/artifacts/${name}?job=${job}`;
       return tasks.download(path, ref, to).catch((error: unknown) => {
-        const causes = error instanceof StatusError ? error.status.details?.causes : undefined;
-        const unreadable = causes?.find(({ reason }) => reason === artifactNotReadable);
-        throw unreadable ? new ArtifactNotReadableError(unreadable.message, { cause: error }) : error;
+        const message = error instanceof StatusError && causeIn(error.status.details, "ArtifactNotReadable");
+        throw message ? new ArtifactNotReadableError(message, { cause: error }) : error;
       });
     },
     requireApiServer(operation) {

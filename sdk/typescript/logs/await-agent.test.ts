@@ -1,10 +1,9 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { noAgentReason } from "#api/artifacts/upload-api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { annotations } from "#api/labels.ts";
+import { causes } from "#api/status/causes.ts";
 import { createClient } from "#kube/client.ts";
-import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
-import { findReaders } from "#sdk/artifacts/artifact-pods.ts";
+import { failure, StatusError, type Transport } from "#kube/transport.ts";
+import { readArtifact } from "#sdk/artifacts/artifacts.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { uploadRefOf, uploadThroughApi } from "#sdk/source/upload.ts";
 import type { Clock } from "#system/ports.ts";
@@ -12,15 +11,9 @@ import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 type Context = Omit<ClientContext, "random">;
 
-const filesystem = { volumeClaimName: "a" };
-const runtime = { metadata: { name: "gpu" }, spec: { artifactStore: { driver: "Filesystem", filesystem } } };
-const pod = {
-  metadata: { name: "reader" },
-  spec: { containers: [{ name: "runtimed", args: ["--artifact-claim=a"] }] },
-  status: { conditions: [{ type: "Ready", status: "True" }] },
-};
+const noAgent = failure(503, "ServiceUnavailable", "see kubectl describe pods", causes({ NoAgent: "gpu" }));
 
-/** The temporary Pod starts after the given time, unless its request has expired. */
+/** The temporary Pod starts after the given time. */
 function clusterWithNodeAfter(minutes: number): Context {
   const virtual = new VirtualClock();
   const clock: Clock = {
@@ -31,30 +24,20 @@ function clusterWithNodeAfter(minutes: number): Context {
       return () => {};
     },
   };
-  let requestedUntil = 0;
-  async function request({ method, path, body }: ApiRequest): Promise<object> {
-    const hasPod = clock.monotonic() >= minutes * 60_000 && clock.now() < requestedUntil;
-    if (method === "PATCH") {
-      const { metadata } = body as { metadata: { annotations: Record<string, string> } };
-      requestedUntil = Date.parse(metadata.annotations[annotations.readUntil] ?? "");
-      return runtime;
-    }
-
-    if (path.endsWith("/runtimes")) return { metadata: {}, items: [runtime] };
-    if (path.endsWith("/pods")) return { metadata: {}, items: hasPod ? [pod] : [] };
-    if (!path.endsWith("/upload")) throw new StatusError(failure(403, "Forbidden", "forbidden"));
-    if (!hasPod) throw new StatusError(failure(503, noAgentReason, "no Pod"));
-    return { nextOffset: 0 };
-  }
-
-  return { client: createClient({ request } as unknown as Transport), clock, namespace: "default" };
+  const hasPod = () => clock.monotonic() >= minutes * 60_000;
+  const transport = {
+    request: async () => (hasPod() ? { nextOffset: 0 } : Promise.reject(new StatusError(noAgent))),
+    exchange: async () => ({
+      statusCode: hasPod() ? 200 : 503,
+      headers: {},
+      body: { text: async () => JSON.stringify(noAgent) },
+    }),
+  };
+  return { client: createClient(transport as unknown as Transport), clock, namespace: "default" };
 }
 
-async function download(context: Context): Promise<void> {
-  const ref = { driver: "Filesystem", location: { filesystem } } as ArtifactRef;
-  const readers = await findReaders(context, context.namespace, ref, {});
-  if ("problem" in readers) throw new Error(readers.problem);
-}
+const holder = { kind: "Run", namespace: "default", name: "train" } as const;
+const download = (context: Context) => readArtifact(context, { name: "model", holder, ref: {} as ArtifactRef });
 
 const upload = (context: Context) => uploadThroughApi(context, "gpu")(uploadRefOf(Buffer.from("code")));
 

@@ -2,24 +2,20 @@
 import { createHash } from "node:crypto";
 import {
   gatewayUploadPath,
-  noAgentReason,
   type UploadRef,
   type UploadRequest,
   type UploadResponse,
   uploadPartBytes,
   uploadPath,
 } from "#api/artifacts/upload-api.ts";
-import { annotations } from "#api/labels.ts";
-import { runtimes } from "#api/resources.ts";
-import { causes } from "#api/status/causes.ts";
 import { readAll } from "#files/bytes.ts";
-import { type ApiRequest, failure, isForbidden, StatusError, TransportError } from "#kube/transport.ts";
+import type { Client } from "#kube/resource.ts";
+import { type ApiRequest, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
 import { awaitAgent, isNoAgent } from "#sdk/logs/await-agent.ts";
 import { systemClock } from "#system/clock.ts";
 import { type Clock, sleep } from "#system/ports.ts";
-import { timestamp } from "#util/time.ts";
 
 /** Sends one request of the Upload API to a Runtime. */
 export type SendUpload = (request: UploadRequest, signal?: AbortSignal) => Promise<UploadResponse>;
@@ -30,8 +26,6 @@ export interface UploadOptions {
   readonly onProgress?: ((bytes: number, total: number) => void) | undefined;
 }
 
-/** How long a temporary Pod is requested for, in milliseconds. A longer upload requests it again. */
-const temporaryPodMs = 600_000;
 /** How long one request is retried, in milliseconds, apart from the wait for a temporary Pod. */
 const retryForMs = 120_000;
 const backoffMs = 1000;
@@ -111,46 +105,15 @@ export function requestUpload(
   signal?: AbortSignal,
 ): Promise<UploadResponse> {
   return requestFromStore(
-    context,
-    runtime,
+    context.client,
     { method: "POST", path: uploadPath(context.namespace, runtime), body },
     signal,
   );
 }
 
-/**
- * Sends one request to an agent of the Runtime. If its store has no agent, it requests a temporary Pod and
- * throws the 503 error, so that the caller tries again.
- */
-export async function requestFromStore<T>(
-  { client, clock, namespace }: Omit<ClientContext, "random">,
-  runtime: string,
-  request: ApiRequest,
-  signal?: AbortSignal,
-): Promise<T> {
-  try {
-    return await client.transport.request({
-      ...request,
-      timeoutMs: requestMs,
-      ...(signal && { signal }),
-    });
-  } catch (error) {
-    if (!(error instanceof StatusError) || error.reason !== noAgentReason) throw error;
-
-    const metadata = { annotations: { [annotations.readUntil]: timestamp(clock.now() + temporaryPodMs) } };
-    const none = `Runtime "${runtime}" has no running Pod`;
-    await client
-      .of(runtimes)
-      .patch({ namespace, name: runtime }, { metadata })
-      .catch((cause: unknown) => {
-        if (!isForbidden(cause)) throw cause;
-
-        const message = `${none}, and starting a temporary Pod for its artifact store requires permission to patch runtimes`;
-        throw new StatusError(failure(403, "Forbidden", message), undefined, { cause });
-      });
-    const message = `${none}, and the temporary Pod for its artifact store has not started yet; if this persists, see kubectl describe pods -n ${namespace}`;
-    throw new StatusError(failure(503, noAgentReason, message, causes({ NoAgent: runtime })), backoffMs);
-  }
+/** Sends one request that an agent of a store has to serve, which can take longer than other requests. */
+export function requestFromStore<T>({ transport }: Client, request: ApiRequest, signal?: AbortSignal): Promise<T> {
+  return transport.request({ ...request, timeoutMs: requestMs, ...(signal && { signal }) });
 }
 
 /**

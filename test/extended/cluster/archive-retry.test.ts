@@ -84,7 +84,7 @@ test.runIf(ownCluster)(
     await client.of(runs).delete(unreferenced.metadata);
     await expect.poll(agentLog, polling).toContain("removed unreferenced artifacts");
 
-    const rules = [readAll, { apiGroups: [""], resources: ["pods/portforward"], verbs: ["create"] }];
+    const rules = [readAll];
     const krt = stack.use(await KrtUser.make(async () => ({ token: await tokenWith(namespace, "reader", rules) })));
     const logs = await krt.run(["logs", "workflowrun/demo", "-n", namespace]);
     expect.soft(logs.stdout, logs.stderr).toContain("artifact verified");

@@ -30,7 +30,6 @@ test.runIf(ownCluster)(
       readAll,
       { apiGroups: ["kruntimes.io"], resources: ["runs", "workflowruns", "workflowactions"], verbs: ["create"] },
       { apiGroups: ["uploads.kruntimes.io"], resources: ["runtimes/upload"], verbs: ["create"] },
-      { apiGroups: [""], resources: ["pods/portforward"], verbs: ["create"] },
     ];
     const krt = stack.use(await KrtUser.make(async () => ({ token: await tokenWith(namespace, "ann", rules) })));
     await followSensorsExample({

@@ -100,13 +100,12 @@ test("an isolated task runs in gVisor, and its outputs, log and artifact are ava
   const status = await succeeded(namespace, "task", source, { runtime: "untrusted", isolation: "Pod" });
   expect(await krt("logs", "task")).toContain("Starting gVisor");
 
-  // The client first tries the shared Pod, which port forwarding cannot reach.
   const file = join(directory, "data");
   await krt("artifact", "download", "task", "data", "--to", file);
   const digest = createHash("sha256").update(await readFile(file));
   expect(digest.digest("hex")).toBe(status?.outputs?.digest);
   const ordinary = (await podsOf(client, namespace, "bash")).filter(({ spec }) => !spec.runtimeClassName);
-  expect(ordinary.map(({ spec }) => spec.containers.map(({ name }) => name))).toEqual([["runtimed"]]);
+  expect(ordinary, "a Pod in gVisor serves the download").toEqual([]);
 });
 
 test("the manual's Runtime for untrusted code runs a task with the image that it names", async () => {

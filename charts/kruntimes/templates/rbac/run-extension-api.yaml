@@ -2,7 +2,7 @@
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]
-# Listing Pods and reading Leases finds the address and certificate of an agent that can read a stored log.
+# Listing Pods and reading Leases finds the address and certificate of an agent that can read an artifact store.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list]

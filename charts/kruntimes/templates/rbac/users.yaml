@@ -21,9 +21,12 @@ rules:
   - apiGroups: [logs.kruntimes.io]
     resources: [runs/log]
     verbs: [get]
-  # runtimes/reader starts a temporary Pod for a download, as reading a log or a result does.
+  # To download artifacts.
+  - apiGroups: [artifacts.kruntimes.io]
+    resources: [runs/proxy, workflowruns/proxy]
+    verbs: [get]
   - apiGroups: [results.kruntimes.io]
-    resources: [batches/results, runtimes/reader]
+    resources: [batches/results]
     verbs: [get]
   - apiGroups: [functions.kruntimes.io]
     resources: [runs/metrics]

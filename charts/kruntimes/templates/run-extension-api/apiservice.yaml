@@ -1,6 +1,6 @@
 {{- if .Values.runExtensionAPI.enabled }}
 {{- $api := dict "root" . "component" "run-extension-api" }}
-{{- $groups := list "logs.kruntimes.io" "sessions.kruntimes.io" "functions.kruntimes.io" "uploads.kruntimes.io" "results.kruntimes.io" }}
+{{- $groups := list "logs.kruntimes.io" "sessions.kruntimes.io" "functions.kruntimes.io" "uploads.kruntimes.io" "results.kruntimes.io" "artifacts.kruntimes.io" }}
 {{- if (.Values.archive).secretName }}
 {{- $groups = append $groups "archive.kruntimes.io" }}
 {{- end }}

@@ -6,20 +6,17 @@ import hashlib
 import os
 import uuid
 from collections.abc import Iterator, Mapping
-from contextlib import aclosing, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Any, BinaryIO
 
 from . import requests
 from .aio_api import AsyncApi, AsyncFeature
-from .aio_concurrency import sleep
-from .aio_readers import read_artifact
 from .aio_runs import get_run
 from .aio_transport import IDLE_TIMEOUT
-from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, KruntimesError, StatusError, TransportError
+from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, NoAgentError, StatusError, TransportError
 from .folders import open_replacement
 from .requests import Request, resource_path
-from .retries import Backoff
 
 Path = str | os.PathLike[str]
 
@@ -35,10 +32,9 @@ class AsyncArtifactMethods(AsyncFeature):
 
 
 async def download_artifact(api: AsyncApi, task: str, artifact: str, path: Path) -> None:
-    request = requests.artifact(api.namespace, task, artifact)
     if not api.uses_api_server:
         with _replacing(path) as file:
-            expected = await _from_gateway(api, request, file)
+            expected = await _receive(api, requests.artifact(api.namespace, task, artifact), file)
             if expected is None:
                 stored = await get_run(api, "task", task)
                 expected = next((one.digest for one in stored.artifacts if one.name == artifact), None)
@@ -47,16 +43,14 @@ async def download_artifact(api: AsyncApi, task: str, artifact: str, path: Path)
     refs = {ref["name"]: ref for ref in run.get("status", {}).get("artifactRefs", [])}
     if artifact not in refs:
         raise StatusError(404, "NotFound", f"task {task} has no artifact {artifact}; available artifacts: {', '.join(refs) or 'none'}")
-    await download_ref(api, refs[artifact], {"run": task}, request, path)
+    await download_ref(api, refs[artifact], requests.stored_artifact(api.namespace, "runs", task, artifact), path)
 
 
-async def download_ref(api: AsyncApi, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, path: Path) -> None:
-    """`holder` is `{"run": NAME}` or `{"workflowRun": NAME}`, for the object that has `ref` in its status."""
+async def download_ref(api: AsyncApi, ref: Mapping[str, Any], request: Request, path: Path) -> None:
+    # A Retry can replace an artifact while it is being downloaded.
+    headers = {"if-match": f'"{ref["digest"]}"'} if request.is_for_api_server else {}
     with _replacing(path) as file:
-        if api.uses_api_server:
-            await _from_pods(api, ref, holder, gateway_request, file)
-        else:
-            await _from_gateway(api, gateway_request, file)
+        await _receive(api, replace(request, headers=headers), file)
         file.verify(ref["name"], ref["digest"])
 
 
@@ -92,8 +86,8 @@ def _replacing(path: Path) -> Iterator[_Download]:
             os.remove(partial)
 
 
-async def _from_gateway(api: AsyncApi, request: Request, file: _Download, retry: bool = True) -> str | None:
-    """Resumes after a broken connection, and returns the digest that the gateway announced."""
+async def _receive(api: AsyncApi, request: Request, file: _Download) -> str | None:
+    """Resumes after a broken connection, and returns the digest that the server announced."""
     digest: str | None = None
     furthest = 0
 
@@ -121,30 +115,9 @@ async def _from_gateway(api: AsyncApi, request: Request, file: _Download, retry:
             return False
 
     is_complete = False
-    while not is_complete:
-        is_complete = await (api.retry(attempt, request) if retry else attempt(request))
+    try:
+        while not is_complete:
+            is_complete = await api.retry(attempt, request)
+    except NoAgentError as error:
+        raise ArtifactNotReadableError(str(error)) from error
     return digest
-
-
-async def _from_pods(api: AsyncApi, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, file: _Download) -> None:
-    """Resumes after a broken connection, until no attempt has made progress for the retry timeout."""
-    backoff, attempt = Backoff(), 0
-    while file.size < ref["sizeBytes"]:
-        before = file.size
-        try:
-            async with aclosing(read_artifact(api, ref, holder, file.size, attempt)) as chunks:
-                while file.size < ref["sizeBytes"]:
-                    file.write(await anext(chunks))
-        except (StatusError, TransportError) as error:
-            if attempt == 0 and file.size == 0 and api.has_gateway:
-                # A proxy in front of the API server may block port forwarding.
-                with suppress(KruntimesError):
-                    await _from_gateway(api, gateway_request, file, retry=False)
-                    return
-            if file.size > before:
-                backoff = Backoff()
-            pause = backoff.pause_after(error, api.retry_timeout)
-            if pause is None:
-                raise
-            await sleep(pause)
-        attempt += 1

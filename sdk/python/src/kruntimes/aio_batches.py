@@ -21,8 +21,7 @@ from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, Maski
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
 from .models import BatchInfo, ItemResult
-from .requests import Request, json_request, request_reader, resource_path
-from .retries import is_retryable
+from .requests import Request, json_request, resource_path
 from .settings import Amounts, Variables, env_of, with_resources
 from .source import PackedFolder, async_source_of
 
@@ -291,14 +290,6 @@ class AsyncBatchMethods(AsyncFeature):
 
     async def _batch_page(self, batch: Object, query: Mapping[str, str]) -> Object:
         path = resource_path(self.namespace, "batches", batch["metadata"]["name"], "results", group="results.kruntimes.io/v1alpha1")
-        try:
-            return dict(await self._api.json_once(Request("GET", path, query)))
-        except KruntimesError as error:
-            if not is_retryable(error):
-                raise
-            # A Runtime that has scaled to zero needs a temporary Pod. The gateway requests it itself.
-            if isinstance(error, StatusError) and error.reason == "NoAgent" and self._api.uses_api_server:
-                await self._api.json(request_reader(self.namespace, batch["spec"]["runtime"]))
         return dict(await self._api.json(Request("GET", path, query)))
 
 

@@ -66,8 +66,6 @@ class AsyncTransport:
             try:
                 return await attempt(request)
             except KruntimesError as error:
-                if self.uses_api_server and isinstance(error, StatusError) and error.reason == "NoAgent":
-                    raise  # the upload has to request a Pod first
                 if isinstance(error, NoAgentError) and not request.awaits_agent:
                     raise
                 # `connect` has already reached the API server.

@@ -6,10 +6,8 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from .aio_api import AsyncApi
-from .aio_concurrency import sleep
 from .errors import StatusError
-from .requests import gateway_path, json_request, request_reader, resource_path
-from .retries import AgentWait
+from .requests import gateway_path, json_request, resource_path
 from .source import upload_steps
 
 Object = dict[str, Any]
@@ -18,21 +16,10 @@ Object = dict[str, Any]
 def upload_sender(api: AsyncApi, namespace: str, runtime: str) -> Callable[[Object], Awaitable[Object]]:
     """Returns a function that sends one request of the Upload API."""
     if api.uses_api_server:
-        return lambda body: _send_to_api_server(api, namespace, runtime, body)
-    return lambda body: api.json(json_request("POST", gateway_path(namespace, "runtimes", runtime, "upload"), body))
-
-
-async def _send_to_api_server(api: AsyncApi, namespace: str, runtime: str, body: Object) -> Object:
-    path = resource_path(namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
-    wait = AgentWait()
-    while True:
-        try:
-            return dict(await api.json(json_request("POST", path, body)))
-        except StatusError as error:
-            if error.reason != "NoAgent" or not wait.continues(f'Runtime "{runtime}" has no Pod that can accept the upload'):
-                raise
-        await api.json(request_reader(namespace, runtime))
-        await sleep(1.0)
+        path = resource_path(namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
+    else:
+        path = gateway_path(namespace, "runtimes", runtime, "upload")
+    return lambda body: api.json(json_request("POST", path, body))
 
 
 async def upload_and_locate(content: bytes, send: Callable[[Object], Awaitable[Object]]) -> Object:

@@ -22,7 +22,7 @@ from .aio_workflow_logs import AsyncWorkflowLog
 from .arguments import seconds
 from .errors import KruntimesError, WaitTimeoutError
 from .models import Gate, WorkflowRunInfo
-from .requests import Request, gateway_path, resource_path
+from .requests import Request, gateway_path, resource_path, stored_artifact
 from .source import read_artifact
 from .workflows import (
     StepLogLine,
@@ -232,8 +232,11 @@ class AsyncWorkflowMethods(AsyncFeature):
         has been verified. Raises `StatusError` with the code 404 if the run has no such artifact.
         """
         job, artifact, ref = find_artifact(await read_workflow_run(self._api, name), artifact)
-        route = Request("GET", gateway_path(self.namespace, "workflowruns", name, "artifacts", artifact), {"job": job})
-        await download_ref(self._api, ref, {"workflowRun": name}, route, path)
+        if self._api.uses_api_server:
+            request = stored_artifact(self.namespace, "workflowruns", name, job, artifact)
+        else:
+            request = Request("GET", gateway_path(self.namespace, "workflowruns", name, "artifacts", artifact), {"job": job})
+        await download_ref(self._api, ref, request, path)
 
     async def delete_workflow_run(self, name: str) -> None:
         """Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled. An archived copy is kept."""

@@ -7,7 +7,6 @@ import re
 from base64 import b64decode
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from datetime import datetime, timedelta, timezone
 from typing import Any
 from urllib.parse import quote
 
@@ -80,15 +79,14 @@ def artifact(namespace: str, name: str, which: str) -> Request:
     return Request("GET", gateway_path(namespace, "tasks", name, "artifacts", which))
 
 
+def stored_artifact(namespace: str, plural: str, name: str, *which: str) -> Request:
+    """A request of the Artifact API. `which` is the artifact of a Run, or the job and the artifact of a WorkflowRun."""
+    return Request("GET", resource_path(namespace, plural, name, "proxy", *which, group="artifacts.kruntimes.io/v1alpha1"))
+
+
 def session_socket(namespace: str, name: str) -> Request:
     path = resource_path(namespace, "runs", name, "session", group="sessions.kruntimes.io/v1alpha1")
     return Request("GET", path, gateway_path=gateway_path(namespace, "sessions", name, "connect"))
-
-
-def request_reader(namespace: str, runtime: str) -> Request:
-    """Requests a temporary Pod that has access to the artifact store, for example because the Runtime has scaled to zero."""
-    until = (datetime.now(timezone.utc) + timedelta(minutes=10)).strftime("%Y-%m-%dT%H:%M:%SZ")
-    return json_request("PATCH", resource_path(namespace, "runtimes", runtime), {"metadata": {"annotations": {"kruntimes.io/read-until": until}}})
 
 
 def call(

@@ -7,20 +7,17 @@ import hashlib
 import os
 import uuid
 from collections.abc import Iterator, Mapping
-from contextlib import closing, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Any, BinaryIO
 
 from . import requests
 from .sync_api import Api, Feature
-from .sync_concurrency import sleep
-from .sync_readers import read_artifact
 from .sync_runs import get_run
 from .sync_transport import IDLE_TIMEOUT
-from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, KruntimesError, StatusError, TransportError
+from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, NoAgentError, StatusError, TransportError
 from .folders import open_replacement
 from .requests import Request, resource_path
-from .retries import Backoff
 
 Path = str | os.PathLike[str]
 
@@ -36,10 +33,9 @@ class ArtifactMethods(Feature):
 
 
 def download_artifact(api: Api, task: str, artifact: str, path: Path) -> None:
-    request = requests.artifact(api.namespace, task, artifact)
     if not api.uses_api_server:
         with _replacing(path) as file:
-            expected = _from_gateway(api, request, file)
+            expected = _receive(api, requests.artifact(api.namespace, task, artifact), file)
             if expected is None:
                 stored = get_run(api, "task", task)
                 expected = next((one.digest for one in stored.artifacts if one.name == artifact), None)
@@ -48,16 +44,14 @@ def download_artifact(api: Api, task: str, artifact: str, path: Path) -> None:
     refs = {ref["name"]: ref for ref in run.get("status", {}).get("artifactRefs", [])}
     if artifact not in refs:
         raise StatusError(404, "NotFound", f"task {task} has no artifact {artifact}; available artifacts: {', '.join(refs) or 'none'}")
-    download_ref(api, refs[artifact], {"run": task}, request, path)
+    download_ref(api, refs[artifact], requests.stored_artifact(api.namespace, "runs", task, artifact), path)
 
 
-def download_ref(api: Api, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, path: Path) -> None:
-    """`holder` is `{"run": NAME}` or `{"workflowRun": NAME}`, for the object that has `ref` in its status."""
+def download_ref(api: Api, ref: Mapping[str, Any], request: Request, path: Path) -> None:
+    # A Retry can replace an artifact while it is being downloaded.
+    headers = {"if-match": f'"{ref["digest"]}"'} if request.is_for_api_server else {}
     with _replacing(path) as file:
-        if api.uses_api_server:
-            _from_pods(api, ref, holder, gateway_request, file)
-        else:
-            _from_gateway(api, gateway_request, file)
+        _receive(api, replace(request, headers=headers), file)
         file.verify(ref["name"], ref["digest"])
 
 
@@ -93,8 +87,8 @@ def _replacing(path: Path) -> Iterator[_Download]:
             os.remove(partial)
 
 
-def _from_gateway(api: Api, request: Request, file: _Download, retry: bool = True) -> str | None:
-    """Resumes after a broken connection, and returns the digest that the gateway announced."""
+def _receive(api: Api, request: Request, file: _Download) -> str | None:
+    """Resumes after a broken connection, and returns the digest that the server announced."""
     digest: str | None = None
     furthest = 0
 
@@ -122,30 +116,9 @@ def _from_gateway(api: Api, request: Request, file: _Download, retry: bool = Tru
             return False
 
     is_complete = False
-    while not is_complete:
-        is_complete = (api.retry(attempt, request) if retry else attempt(request))
+    try:
+        while not is_complete:
+            is_complete = api.retry(attempt, request)
+    except NoAgentError as error:
+        raise ArtifactNotReadableError(str(error)) from error
     return digest
-
-
-def _from_pods(api: Api, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, file: _Download) -> None:
-    """Resumes after a broken connection, until no attempt has made progress for the retry timeout."""
-    backoff, attempt = Backoff(), 0
-    while file.size < ref["sizeBytes"]:
-        before = file.size
-        try:
-            with closing(read_artifact(api, ref, holder, file.size, attempt)) as chunks:
-                while file.size < ref["sizeBytes"]:
-                    file.write(next(chunks))
-        except (StatusError, TransportError) as error:
-            if attempt == 0 and file.size == 0 and api.has_gateway:
-                # A proxy in front of the API server may block port forwarding.
-                with suppress(KruntimesError):
-                    _from_gateway(api, gateway_request, file, retry=False)
-                    return
-            if file.size > before:
-                backoff = Backoff()
-            pause = backoff.pause_after(error, api.retry_timeout)
-            if pause is None:
-                raise
-            sleep(pause)
-        attempt += 1

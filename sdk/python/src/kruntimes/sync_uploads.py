@@ -7,10 +7,8 @@ from collections.abc import Callable
 from typing import Any
 
 from .sync_api import Api
-from .sync_concurrency import sleep
 from .errors import StatusError
-from .requests import gateway_path, json_request, request_reader, resource_path
-from .retries import AgentWait
+from .requests import gateway_path, json_request, resource_path
 from .source import upload_steps
 
 Object = dict[str, Any]
@@ -19,21 +17,10 @@ Object = dict[str, Any]
 def upload_sender(api: Api, namespace: str, runtime: str) -> Callable[[Object], Object]:
     """Returns a function that sends one request of the Upload API."""
     if api.uses_api_server:
-        return lambda body: _send_to_api_server(api, namespace, runtime, body)
-    return lambda body: api.json(json_request("POST", gateway_path(namespace, "runtimes", runtime, "upload"), body))
-
-
-def _send_to_api_server(api: Api, namespace: str, runtime: str, body: Object) -> Object:
-    path = resource_path(namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
-    wait = AgentWait()
-    while True:
-        try:
-            return dict(api.json(json_request("POST", path, body)))
-        except StatusError as error:
-            if error.reason != "NoAgent" or not wait.continues(f'Runtime "{runtime}" has no Pod that can accept the upload'):
-                raise
-        api.json(request_reader(namespace, runtime))
-        sleep(1.0)
+        path = resource_path(namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
+    else:
+        path = gateway_path(namespace, "runtimes", runtime, "upload")
+    return lambda body: api.json(json_request("POST", path, body))
 
 
 def upload_and_locate(content: bytes, send: Callable[[Object], Object]) -> Object:

@@ -23,7 +23,7 @@ from .sync_workflow_logs import WorkflowLog
 from .arguments import seconds
 from .errors import KruntimesError, WaitTimeoutError
 from .models import Gate, WorkflowRunInfo
-from .requests import Request, gateway_path, resource_path
+from .requests import Request, gateway_path, resource_path, stored_artifact
 from .source import read_artifact
 from .workflows import (
     StepLogLine,
@@ -233,8 +233,11 @@ class WorkflowMethods(Feature):
         has been verified. Raises `StatusError` with the code 404 if the run has no such artifact.
         """
         job, artifact, ref = find_artifact(read_workflow_run(self._api, name), artifact)
-        route = Request("GET", gateway_path(self.namespace, "workflowruns", name, "artifacts", artifact), {"job": job})
-        download_ref(self._api, ref, {"workflowRun": name}, route, path)
+        if self._api.uses_api_server:
+            request = stored_artifact(self.namespace, "workflowruns", name, job, artifact)
+        else:
+            request = Request("GET", gateway_path(self.namespace, "workflowruns", name, "artifacts", artifact), {"job": job})
+        download_ref(self._api, ref, request, path)
 
     def delete_workflow_run(self, name: str) -> None:
         """Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled. An archived copy is kept."""

@@ -1,4 +1,4 @@
-import type { BlockTest } from "../blocks.ts";
+import { type BlockTest, save } from "../blocks.ts";
 import { apply, bashRuntime } from "./manifests.ts";
 
 /** Returns the commands of a block that also shows their output. */
@@ -22,6 +22,16 @@ export const containment: readonly BlockTest[] = [
     page: "docs/operations/artifact-stores.md",
     contains: "purge-installations",
     output: "...its Pods will delete them",
+  },
+  {
+    page: "docs/operations/artifact-stores.md",
+    contains: "kubectl get --raw",
+    replace: { "my-team": "default", "runs/report": "runs/raw-report" },
+    script: (block) => `${save("report.sh", 'echo all good > "$KRUNTIME_ARTIFACTS_DIR/summary.txt"')}
+      krt run --runtime bash --name raw-report --file report.sh
+      ${block}
+      cat summary.txt`,
+    output: "all good",
   },
   { page: "docs/operations/artifact-stores.md", contains: "kubectl annotate", output: "...python annotated" },
   {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { Pod } from "#kube/builtin.ts";
-import { agentsAmong } from "./artifact-pods.ts";
+import { agentsAmong } from "./running-agents.ts";
 
 const pod = (name: string, status: Pod["status"] & object): Pod => ({
   metadata: { name, uid: name },
