@@ -1,6 +1,8 @@
 /** Serves everything that clients and agents call on a local cluster: the API server, its extensions and the gateway. */
 import { socketLink } from "#agent-link/links.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
+import { artifactsRoot } from "#api/artifacts/download-api.ts";
+import { functionsRoot } from "#api/functions/api.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { withExtensions } from "#apiserver/extensions.ts";
 import { bearerCheck } from "#apiserver/http/bearer.ts";
@@ -11,6 +13,8 @@ import { clientLibraryModels } from "#apiserver/openapi/model-files.ts";
 import { createModels } from "#apiserver/openapi/models.ts";
 import type { Archive } from "#archive/port.ts";
 import { ArchiveReader } from "#extension-api/archive/reader.ts";
+import { artifactApi } from "#extension-api/artifacts/routes.ts";
+import { functionApi } from "#extension-api/functions/routes.ts";
 import { groups } from "#extension-api/groups.ts";
 import { withArchive } from "#kube/archive-client.ts";
 import { createClient } from "#kube/client.ts";
@@ -122,7 +126,10 @@ export async function serveApi(
   const upgrades = sessionUpgrades(new SessionRelay(client, link), authorized);
   const router = await startLocalRouter({ ...deps, link });
   cleanup.defer(() => router.close());
-  const direct = await directRoutes({ ...deps, link, router });
+  const direct = await directRoutes({
+    [functionsRoot]: functionApi({ ...deps, router, requesterOf: () => tokenUser }),
+    [artifactsRoot]: artifactApi({ ...deps, link, userOf: () => undefined }),
+  });
   const endpoint = await state.serve(onExchange === undefined ? front : recordHttp(front, onExchange), {
     upgrades,
     direct,

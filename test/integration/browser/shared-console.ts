@@ -1,3 +1,4 @@
+import { artifactsRoot } from "#api/artifacts/download-api.ts";
 import type { Assets } from "#console/server/assets.ts";
 import { tokenAuthenticator } from "#console/server/authenticator.ts";
 import { reviewMs } from "#console/server/permissions.ts";
@@ -6,6 +7,7 @@ import type { SingleSignOn } from "#console/server/single-sign-on.ts";
 import { createClient } from "#kube/client.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
+import { CallsNotServedError } from "#sdk/functions/call-routes.ts";
 import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import type { Clock } from "#system/ports.ts";
 
@@ -97,10 +99,16 @@ function guarded(transport: Transport, token: string, tokens: Tokens): Transport
     return allowed;
   };
 
-  // Without `exchange`, function calls go through the gateway, which checks the token itself.
-  const { exchange: _, ...rest } = transport;
   return {
-    ...rest,
+    ...transport,
+    async exchange(request) {
+      // Function calls then go through the gateway, which checks the token itself.
+      if (!request.path.startsWith(artifactsRoot) || transport.exchange === undefined)
+        throw new CallsNotServedError("this connection cannot carry calls");
+
+      check({ method: request.method, path: request.path });
+      return transport.exchange(request);
+    },
     async request<T>(request: ApiRequest): Promise<T> {
       const allowed = check(request);
       if (request.path.endsWith("/selfsubjectreviews"))
