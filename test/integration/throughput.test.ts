@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
-import { runs, runtimes } from "#api/resources.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
-import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 
 const count = 60;
 const slots = 8;
@@ -62,4 +62,21 @@ test("60 Runs on 2 Pods with 8 slots all succeed in three status writes each, an
   ).length;
   // The last response is counted shortly after its watch event.
   await expect.poll(writes).toBe(3 * count + waitedLong);
+});
+
+// docs/development/architecture.md gives the reason for each of these writes.
+test("a job of one step takes five writes of its Run, and four of its workspace", async () => {
+  const { counters } = cluster.cluster.api;
+  counters.reset();
+  await cluster.create(workflowRuns, workflowRun("one", { job: { "runs-on": "bash", steps: [{ run: "true" }] } }));
+  expect((await cluster.workflowFinished("one")).status?.phase).toBe("Succeeded");
+
+  const { items } = await cluster.client.of(persistentWorkspaces).list({ namespace });
+  await cluster.until(
+    persistentWorkspaces,
+    items[0]?.metadata.name ?? "",
+    ({ spec, status }) => spec.ttlSecondsAfterUnused !== undefined && status?.lastUsedTime !== undefined,
+  );
+  const writes = () => [counters.writes("runs.kruntimes.io"), counters.writes("persistentworkspaces.kruntimes.io")];
+  await expect.poll(writes).toEqual([5, 4]);
 });
