@@ -66,8 +66,6 @@ export const referencePaths = {
 export const podPorts = {
   /** Probes, metrics and the drain hook of the agent. */
   agent: 10843,
-  /** Only the agents of 0.6.0 listen on this port, on the Pod's 127.0.0.1. */
-  artifacts: 10844,
   /** Serves sessions, functions and stored data over mutual TLS, only to the run-extension-api and the gateway. */
   services: 10845,
 } as const;

@@ -251,7 +251,7 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
       pod({
         containers: [
           { name: "runtime", image: "debian", ports: [{ containerPort: 8080 }, { containerPort: 10843 }] },
-          { name: "proxy", image: "proxy", ports: [{ containerPort: 10844 }] },
+          { name: "proxy", image: "proxy", ports: [{ containerPort: 10845 }] },
         ],
       }),
     ),

@@ -22,7 +22,7 @@ export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome 
       : {
           ...container,
           args: [
-            ...(container.args ?? []).filter((arg) => !/^--(artifact-port|workspace-root)=/.test(arg)),
+            ...(container.args ?? []).filter((arg) => !arg.startsWith("--workspace-root=")),
             `--workspace-root=${isolatedPaths.volume}`,
             `--one-run=${stateDirectory}/run`,
           ],

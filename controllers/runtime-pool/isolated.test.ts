@@ -111,8 +111,8 @@ test("an isolated Pod has its Runtime's sandbox, but not its claim, artifact por
   };
   const pool = podTemplate({ ...runtime, spec: { ...shared, template } }, { image: "i", clusterUid: "c" });
   const { metadata, spec } = isolatedTemplate(pool);
-  expect(JSON.stringify(pool)).toMatch(/--artifact-port.*claimName/);
-  expect(JSON.stringify(spec)).not.toMatch(/--artifact-port|claimName/);
+  expect(JSON.stringify(pool)).toMatch(/claimName/);
+  expect(JSON.stringify(spec)).not.toMatch(/claimName/);
   expect(spec.runtimeClassName).toBe("gvisor");
   expect(metadata?.annotations).toMatchObject({ "eks.amazonaws.com/skip-containers": "runtime" });
 });

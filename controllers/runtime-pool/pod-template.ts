@@ -182,7 +182,6 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
             ...store.args,
             ...previousClustersArgs(settings.previousClusters),
             ...(settings.hasArchive ? ["--archive=true"] : []),
-            `--artifact-port=${podPorts.artifacts}`,
             ...(maxArtifactBytes === undefined ? [] : [`--max-artifact-bytes=${maxArtifactBytes}`]),
             ...(retention === undefined ? [] : [`--artifact-retention=${retention}`]),
             ...(cacheBudget === undefined ? [] : [`--cache-budget=${cacheBudget}`]),

@@ -36,8 +36,8 @@ const isCurrent = (reader: PodTemplateSpec, { artifactStore }: Runtime["spec"]):
   jsonEqual(storeAccess(storeOfPod(reader))?.args, storeAccess(artifactStore)?.args);
 
 /**
- * The reader has no RuntimeClass, because it runs no user code and port forwarding cannot reach a Pod in a sandbox such
- * as gVisor. Kubernetes accepts `overhead` only with a RuntimeClass. The reader gets no devices, which the pool needs.
+ * The reader has no RuntimeClass, because it runs no user code. Kubernetes accepts `overhead` only with a RuntimeClass.
+ * The reader gets no devices, which the pool needs.
  *
  * @param pool the pool's template, from which the reader inherits its placement and user
  */

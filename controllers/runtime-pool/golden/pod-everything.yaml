@@ -86,7 +86,6 @@ spec:
         - --cluster-uid=cluster
         - --artifact-root=/artifacts
         - --artifact-claim=artifacts
-        - --artifact-port=10844
         - --log-spool=/log-spool
         - --log-budget=268435456
         - --service-port=10845

@@ -25,7 +25,7 @@ export const sessionScenarios: Scenarios = {
     await forward.close();
     await forward.closed;
 
-    await expect(session.forwardPort(podPorts.artifacts)).rejects.toMatchObject({ name: "StatusError", code: 403 });
+    await expect(session.forwardPort(podPorts.services)).rejects.toMatchObject({ name: "StatusError", code: 403 });
     await expect(session.portUrl(podPorts.agent)).rejects.toMatchObject({ name: "StatusError", code: 403 });
     await expect(session.forwardPort(0)).rejects.toMatchObject({ name: "RangeError" });
 
