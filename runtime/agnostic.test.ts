@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { sourcesOf } from "#test/support/sources.ts";
 
 /** These modules read the references in WorkflowRuns, because they sweep the store or serve referenced artifacts. */
-const referenceReaders = ["artifact-request", "artifact-server", "artifact-sweep", "expiry-sweep"]
+const referenceReaders = ["artifact-route", "artifact-sweep", "expiry-sweep", "recorded-artifact"]
   .map((name) => `runtime/agent/artifacts/${name}.ts`)
   .concat("runtime/agent/dependencies/store/sweep.ts");
 

@@ -14,7 +14,8 @@ import { agentVersionOf } from "#api/runtimes/agent-version.ts";
 import { causes } from "#api/status/causes.ts";
 import { readAll } from "#files/bytes.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { storeDescriptors } from "#stores/descriptors.ts";
+import { isNoAgent } from "#sdk/logs/await-agent.ts";
+import { storeAccess, storeDescriptors } from "#stores/descriptors.ts";
 import { askStoreAgent, rejectionOf, type StoreAgentDeps, withAgent } from "../store-agents.ts";
 
 /** How long an agent has to start responding, in milliseconds. It may first read the pages of a large run. */
@@ -61,16 +62,21 @@ export async function openArtifact(deps: StoreAgentDeps, request: ArtifactReques
     }
   }
 
-  throw failures.entries().find(([runtime]) => mayHold(runtime))?.[1] ?? noStore(namespace, elsewhere);
+  // Clients wait much longer for an agent that is starting than after any other error.
+  const errors = [...failures].flatMap(([runtime, error]) => (mayHold(runtime) ? error : []));
+  throw errors.find(isNoAgent) ?? errors[0] ?? noStore(namespace, elsewhere);
 }
 
-/** Runtimes with ready Pods come first, so that no Pod is started only to report a location. */
+/**
+ * Returns one Runtime for each store and its credentials. Runtimes with ready Pods come first, so that no Pod is started
+ * only to report a location.
+ */
 function oneForEachStore(all: readonly Runtime[]): Runtime[] {
   const isIdle = ({ status }: Runtime) => Number(!status?.readyReplicas);
   const storing = all
     .filter((runtime) => runtime.spec.artifactStore !== undefined && !isDeleting(runtime))
     .sort((a, b) => isIdle(a) - isIdle(b));
-  const byStore = Map.groupBy(storing, ({ spec }) => describeStore(spec.artifactStore));
+  const byStore = Map.groupBy(storing, ({ spec }) => JSON.stringify(storeAccess(spec.artifactStore)?.args));
   return [...byStore.values()].flatMap((sameStore) => sameStore.slice(0, 1));
 }
 

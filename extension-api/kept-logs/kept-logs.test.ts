@@ -203,6 +203,17 @@ test("another Runtime's agent reads the log if the agents of the Run's Runtime s
   expect(await open()).toBeDefined();
 });
 
+test("another Runtime's agent reads the log if the Pod of a deleted Runtime is unreachable", async () => {
+  const { open, plane, clock, links, addRuntime } = await agents(
+    (response): void => void (links.at(-1)?.name === "p3" ? response.end(kept()) : response.destroy()),
+  );
+  await addRuntime("node", "a");
+  await plane.client.of(pods).patch({ name: "p3", namespace }, { metadata: { labels: { [labels.runtime]: "node" } } });
+  await clock.advance(90_000);
+
+  expect(await open()).toBeDefined();
+});
+
 test("the next page does not wait again for an agent on a lost node", async () => {
   const { open, clock, links } = await agents(
     (response): void => void (links.at(-1)?.name === "p4" ? clock.advance(15_000) : response.end(kept())),

@@ -84,14 +84,25 @@ export function keptLogs(deps: StoreAgentDeps): KeptLogs {
       if (firstPod !== undefined && !storesLogs(firstPod))
         return keptLog(wanted, fetcher(deps, firstPod, wanted), signal).catch(() => undefined);
 
-      const askedStores = new Set<string | undefined>();
+      // These stores lack the log, or are about to get an agent.
+      const settledStores = new Set<string | undefined>();
+      // After a failure, another Runtime may still reach the same store.
+      const asked = new Set<string>();
       const errors: unknown[] = [];
       for await (const source of sourcesOf(wanted, { items, firstPod }, () => errors.length > 0, signal)) {
-        if (askedStores.has(source.store)) continue;
+        const key = `${source.runtime}/${source.store}`;
+        if (settledStores.has(source.store) || asked.has(key)) continue;
 
-        askedStores.add(source.store);
-        const log = await openIn(source, wanted, signal).catch((error: unknown) => void errors.push(error));
-        if (log !== undefined) return log;
+        asked.add(key);
+        try {
+          const log = await openIn(source, wanted, signal);
+          if (log !== undefined) return log;
+
+          settledStores.add(source.store);
+        } catch (error) {
+          errors.push(error);
+          if (error instanceof NoAgentError) settledStores.add(source.store);
+        }
       }
 
       if (errors.length > 0) throw errors[0];
