@@ -48,7 +48,7 @@ test("each selected run gets its own result, including archived and rejected run
 
   const page = await fixture.open("/ns/default/workflowruns");
   await page
-    .getByRole("row", { name: "old archived" })
+    .getByRole("row", { name: "old scheduled for 2026-03-02 12:00 archived" })
     .getByText(/^load: .*disk is full/)
     .waitFor();
   await page.getByRole("button", { name: "Retry failed runs" }).click();
