@@ -69,10 +69,8 @@ export function overrideInputs(
 
   const before = inputsOfRun(inputs, run);
   const after = inputValues(inputs, { ...givenInputs(run), ...overrides }, usedBy(run), path);
-  if (!after.ok) return after;
-
-  const rounded = roundingErrors(inputs, overrides, path);
-  if (rounded.length > 0) return { ok: false, errors: rounded };
+  const errors = [...(after.ok ? [] : after.errors), ...roundingErrors(inputs, overrides, path)];
+  if (!after.ok || errors.length > 0) return { ok: false, errors };
 
   const { values } = after;
   const typed = Object.keys(overrides).map((name) => [name, values[name]] as const);

@@ -58,6 +58,9 @@ export const workflowAction: MeasuredLifecycle = {
       'isKeptWithBatch: location.filesystem?.path ?? location.s3?.key ?? ""': hasLocation,
       'isKeptWithBatch: entry?.startsWith(batchEntry("")) ?? false': hasLocation,
     },
+    [`${actions}/describe-attempt.ts`]: {
+      'reruns: forecasts.get(job) ?? "runs"': "Every reopened job is in the plan, and therefore has a forecast.",
+    },
     "controllers/workflow-action/rejection.ts": {
       'findRejection: [true] if (value !== "Failed") return undefined;':
         "Every event that has an observer leads to Failed.",

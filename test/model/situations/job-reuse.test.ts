@@ -113,21 +113,32 @@ const versions = {
   "a commit that is not fetched": { source: { git } },
 } satisfies Record<string, Version>;
 
+const earlierWork = {
+  "no job": {},
+  "a job without packages": { jobs: { build: { phase: "Succeeded" } } },
+  "a job with packages": { jobs: { build: { phase: "Succeeded", reads: { installations: ["a"] } } } },
+} satisfies Record<string, Partial<WorkflowRunStatus>>;
+
 testCombinations(
   "whether the sources are compared",
-  { before: [...namesOf(versions), "a deleted run" as const], after: namesOf(versions), isSelected: booleans },
-  ({ before, after, isSelected }) => {
+  {
+    before: [...namesOf(versions), "a deleted run" as const],
+    after: namesOf(versions),
+    isSelected: booleans,
+    work: namesOf(earlierWork),
+  },
+  ({ before, after, isSelected, work }) => {
     const old: Version | undefined = before === "a deleted run" ? undefined : versions[before];
     const current: Version = versions[after];
     const specOf = ({ source }: Version) => ({ ...(source && { source }), jobs: { build: plain } });
-    const run = { ...owner, status: { phase: "Failed" as const, ...old?.status } };
+    const run = { ...owner, status: { phase: "Failed" as const, ...earlierWork[work], ...old?.status } };
     const definition = old && { spec: specOf(old), templates: templatesIn({ workflows: [], actions: [] }) };
     const earlier = definition
       ? { run, compiled: { run, definition, plan: planOf(compiled(definition.spec)), inputs: {} } }
       : {};
     const reuse = { ...reused, comparedOn: "bash" };
 
-    const isSame = current.files === old?.files;
+    const isSame = current.files === old?.files && work !== "a job with packages";
     return {
       status: { phase: "Waiting" },
       objects: {
