@@ -365,7 +365,8 @@ describe("the page of a Run", () => {
 
   test("a ready function has no spinner, and a test call shows its response as text", async () => {
     const page = await open("runs/lookup");
-    await button(page, "Call lookup").click();
+    // The sections above the form are still loading, and can move its button during a click.
+    await button(page, "Call lookup").press("Enter");
     const call = region(page, "Test call");
     await call.getByText("Status 401").waitFor();
     await call.getByText("<img src=x onerror=alert(1)> token: None").waitFor();
@@ -376,18 +377,18 @@ describe("the page of a Run", () => {
       ['{"large": true}', "only the first 256 KiB of the response were read"],
     ] as const) {
       await page.getByLabel("Request body").fill(body);
-      await button(page, "Call lookup").click();
+      await button(page, "Call lookup").press("Enter");
       await call.getByText(expected).first().waitFor();
     }
   });
 
   test("the shared console calls a function with the user's token", async () => {
     const known = await openShared("runs/lookup", await fixture.cluster.token());
-    await button(known, "Call lookup").click();
+    await button(known, "Call lookup").press("Enter");
     await known.getByText("token: None").waitFor();
     // The gateway of the local cluster does not know this token.
     const unknown = await openShared("runs/lookup", "bob");
-    await button(unknown, "Call lookup").click();
+    await button(unknown, "Call lookup").press("Enter");
     await unknown.getByText("The gateway rejected your credentials").waitFor();
   });
 
@@ -395,7 +396,7 @@ describe("the page of a Run", () => {
     const page = await openShared("runs/lookup", "bob");
     // Without a gateway, the chart does not grant the permission to read its address.
     tokens.set("bob", [namespace]);
-    await button(page, "Call lookup").click();
+    await button(page, "Call lookup").press("Enter");
     await page.getByText("gateway.enabled").waitFor();
   });
 

@@ -36,7 +36,7 @@ test("the page of a Function explains a failed revision, rolls back, calls, and 
   await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
   await page.getByText("serving revision 4 (restores revision 1)").waitFor();
   await fixture.cluster.until(functions, "greet", isSettled);
-  await page.getByRole("button", { name: "Call greet" }).click();
+  await page.getByRole("button", { name: "Call greet" }).press("Enter");
   await region("Test call").getByText('"first"').waitFor();
   await region("Log")
     .getByText(/\[greet-\S+\] greeting/)
