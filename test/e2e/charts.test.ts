@@ -271,7 +271,7 @@ test("the webhook and run-extension-api certificates share one CA, generated onc
     object?.type === "kubernetes.io/tls" ? (object.data["ca.crt"] ?? object.data["tls.crt"]) : undefined,
   ]);
   const found = bundles.filter((bundle) => bundle !== undefined);
-  expect(found.length).toBe(28);
+  expect(found.length).toBe(29);
   expect(new Set(found).size).toBe(1);
   const ca = new X509Certificate(Buffer.from(found[0], "base64"));
   for (const component of ["webhook", "run-extension-api"]) {
