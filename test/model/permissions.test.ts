@@ -110,10 +110,11 @@ test("the run-extension-api has exactly the permissions that its code needs", as
 
   const labels = { "kruntimes.io/runtime": "r", "kruntimes.io/keeps-logs": "true" };
   const status = { conditions: [{ type: "Ready", status: "True" }] };
+  const containers = [{ name: "runtimed", image: "x", args: ["--artifact-claim=other"] }];
   await api.handle({
     method: "POST",
     path: pathOf(pods, { namespace }),
-    body: { metadata: { name: "b", namespace, labels }, spec: { containers: [] }, status },
+    body: { metadata: { name: "b", namespace, labels }, spec: { containers }, status },
   });
   await api.handle({
     method: "POST",
