@@ -29,11 +29,12 @@ export async function storeReusedRun(cluster: Cluster): Promise<void> {
 
 /** Checks that both a new run and a Retry get the adopted files, without running the batch job again. */
 export async function expectReusedRun(cluster: Cluster): Promise<void> {
+  // The Retry comes first, because a continued run would need an option that a cluster rejects after a rollback.
+  await cluster.retryWorkflowRun("reuse-second");
+  expect(await cluster.waitForWorkflowRun("reuse-second")).toMatchObject({ phase: "Succeeded", jobs: kept });
+
   await cluster.submitWorkflow(workflowWith(readsFiles), { name: "reuse-third", reuse: "reuse-second" });
   expect(await cluster.waitForWorkflowRun("reuse-third")).toMatchObject({ phase: "Succeeded", jobs: kept });
-
-  await cluster.retryWorkflowRun("reuse-second", { ignoreContinuation: true });
-  expect(await cluster.waitForWorkflowRun("reuse-second")).toMatchObject({ phase: "Succeeded", jobs: kept });
 }
 
 /** Each item records the version of its job, and only the items in `good` succeed. */
