@@ -98,8 +98,8 @@ async function missingAdvice(name: string, cluster: ClusterContext): Promise<str
 }
 
 /**
- * Returns the option that selects the current request of the error's gate, so that the advised command cannot approve a later
- * request.
+ * Returns the option that selects the current request of the error's gate, so that the advised command cannot
+ * approve a later request.
  */
 async function gateToAdvise(name: string, error: ActionError, { client, namespace }: ClusterContext): Promise<string> {
   const gate = causeIn(error, "Gate");

@@ -76,7 +76,7 @@ const flagNames = [
   "cluster-uid",
   "previous-clusters",
   ...storeFlagNames,
-  // This flag has no effect. A local cluster runs the Pod templates of earlier releases with the current agent.
+  // Stored data: the Pod templates in a local cluster's state directory can have this flag, which has no effect.
   "artifact-port",
   "references",
   "identity",
