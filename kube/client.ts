@@ -1,7 +1,7 @@
 import type { KubeList, KubeObject, New, WatchEvent } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { withJobDetails } from "#clients/job-details.ts";
 import { apiVersionOf, controllerRevisions } from "#kube/builtin.ts";
-import { withJobDetails } from "#kube/job-details.ts";
 import type { Client, ListOptions, ResourceClient, ResourceType } from "#kube/resource.ts";
 import { pathOf } from "#kube/resource.ts";
 import { userWatchSeconds, watchSilenceMs } from "#kube/silence.ts";

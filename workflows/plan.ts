@@ -3,7 +3,7 @@ import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { GitSource } from "#api/kinds/git-source.ts";
 import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
 import type { Approvers, JobBatch, JobSpec } from "#api/kinds/job.ts";
-import type { RunInstall } from "#api/kinds/run.ts";
+import type { RunInstall } from "#api/kinds/run-inputs.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { FieldError } from "#api/kubernetes/field-error.ts";

@@ -1,5 +1,5 @@
 /** The Archive API, which serves finished WorkflowRuns from the archive. Shared by the servers and their clients. */
-import type { Column } from "../kind-records.ts";
+import type { Column } from "../kind-columns.ts";
 import type { Run } from "../kinds/run.ts";
 import type { WorkflowRun } from "../kinds/workflow-run.ts";
 import type { KubeObject } from "../meta.ts";

@@ -1,4 +1,5 @@
-import type { RunArtifactInput, RunSpec } from "../kinds/run.ts";
+import type { RunSpec } from "../kinds/run.ts";
+import type { RunArtifactInput } from "../kinds/run-inputs.ts";
 
 /**
  * The path of an initial input. Agents that do not know such inputs reject this path, so they cannot ignore the input.

@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "../kinds/artifact-ref.ts";
-import type { ArtifactStoreSpec } from "../kinds/runtime.ts";
+import type { ArtifactStoreSpec } from "../kinds/runtime-artifact-store.ts";
 
 interface StoreLocation {
   /** The kind of resource that holds the data. */

@@ -1,4 +1,4 @@
-import type { Column } from "../kind-records.ts";
+import type { Column } from "../kind-columns.ts";
 import { apiVersion, group, labels, version } from "../labels.ts";
 import type { CelRule } from "../schema/kind.ts";
 import { withAdvice } from "../schema/patterns.ts";

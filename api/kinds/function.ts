@@ -13,7 +13,8 @@ import {
   Time,
 } from "../schema/kind.ts";
 import { HistoryFields } from "./history.ts";
-import { programRules, RunSpec } from "./run.ts";
+import { RunSpec } from "./run.ts";
+import { programRules } from "./run-program.ts";
 
 export const functionPhases = ["Pending", "Progressing", "Deployed", "Failed", "Terminating"] as const;
 

@@ -16,7 +16,7 @@ import {
 import { patterns } from "../schema/patterns.ts";
 import { archivePattern } from "../workspaces/archive.ts";
 import { HistoryFields } from "./history.ts";
-import { KeyRef } from "./run.ts";
+import { KeyRef } from "./run-inputs.ts";
 
 export const workspacePhases = ["Pending", "Bound", "Lost", "Released"] as const;
 

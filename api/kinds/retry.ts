@@ -1,6 +1,7 @@
 /** The fields that a Run's `retryPolicy` shares with the `retry` of jobs and steps. */
 import { Type } from "@sinclair/typebox";
-import { AtomicList, Duration } from "../schema/kind.ts";
+import { AtomicList, Duration, Enum } from "../schema/kind.ts";
+import { retryableRunFailures } from "../status/reasons.ts";
 
 export const backoffFields = () => ({
   backoff: Type.Optional(
@@ -19,3 +20,26 @@ export const ExitCodes = (reasonsField: string) =>
       maxItems: 32,
     }),
   );
+
+export const RetryPolicy = Type.Object(
+  {
+    maxAttempts: Type.Optional(
+      Type.Integer({
+        description: "Maximum number of attempts, including the first.",
+        minimum: 1,
+        maximum: 100,
+        default: 1,
+      }),
+    ),
+    ...backoffFields(),
+    retryableReasons: Type.Optional(
+      AtomicList(Enum(retryableRunFailures), {
+        description:
+          "Failure reasons to retry. If empty, and `retryableExitCodes` is not set, all retryable failures are retried.",
+        maxItems: 32,
+      }),
+    ),
+    retryableExitCodes: ExitCodes("retryableReasons"),
+  },
+  { description: "How to retry the Run after a failed attempt." },
+);

@@ -3,6 +3,7 @@
 import { Type } from "@sinclair/typebox";
 import { maxRetentionDays } from "../artifacts/retention.ts";
 import { UploadRef } from "../artifacts/upload-api.ts";
+import type { CelRule } from "../schema/kind.ts";
 import { AtomicList, DataKey, Duration, ObjectName, Quantity, WorkingPath } from "../schema/kind.ts";
 import { patterns } from "../schema/patterns.ts";
 import { maxInlineArchiveBytes } from "../sources/folder.ts";
@@ -323,3 +324,45 @@ export const Mode = Type.Object(
     ],
   },
 );
+
+/** The valid combinations of `source`, `mode` and `workspace`. */
+export const programRules: readonly CelRule[] = [
+  {
+    rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && (has(self.mode.__function__) || (has(self.mode.task) && has(self.mode.task.chunk))))",
+    message: "inlinePath is only valid for functions",
+    fieldPath: ".source.inlinePath",
+  },
+  {
+    rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+    message:
+      "a function requires either source.inline with source.inlinePath, or one of source.repoURL, source.archive and source.upload",
+    fieldPath: ".source",
+  },
+  {
+    rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+    message:
+      "entrypoint requires source.repoURL, source.archive or source.upload; omit it for an inline script or a command",
+    fieldPath: ".mode.task.entrypoint",
+  },
+  {
+    rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.mode.task.compareInputs) && self.mode.task.compareInputs) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+    message:
+      "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args",
+    fieldPath: ".source",
+  },
+  {
+    rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session) || !(has(self.source) || has(self.mode.session.snapshot) || has(self.mode.session.home))",
+    message: "a session in a workspace has the workspace's files, so it cannot set source, snapshot or home",
+    fieldPath: ".workspace",
+  },
+  {
+    rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session) || !((has(self.mode.session.pauseOnDrain) && self.mode.session.pauseOnDrain) || (has(self.mode.session.pauseOnTimeout) && self.mode.session.pauseOnTimeout))",
+    message: "a session in a workspace cannot be paused; remove pauseOnDrain and pauseOnTimeout",
+    fieldPath: ".workspace",
+  },
+  {
+    rule: "!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot)",
+    message: "a session starts with the files of either source or mode.session.snapshot; remove one of them",
+    fieldPath: ".source",
+  },
+];

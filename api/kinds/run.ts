@@ -1,301 +1,40 @@
+/**
+ * A Run is one execution on a warm Pod of a Runtime. Workflows, Functions and Batches are all built from Runs.
+ *
+ * `RunSpec` is the user's request. The schemas of its larger fields are in `run-program.ts`, `run-inputs.ts` and
+ * `run-affinity.ts`. `RunStatus` holds the state of the statechart in `machines/run/machine.ts`.
+ */
+
 import { type Static, Type } from "@sinclair/typebox";
-import { variableName } from "#api/runs/environment.ts";
 import type { Resource } from "../meta.ts";
 import { runPhases } from "../runs/phases.ts";
 import {
   AtomicList,
-  type CelRule,
   Conditions,
-  DataKey,
   Duration,
   Enum,
   immutable,
   LabelName,
   ListMap,
   MapOf,
-  ObjectName,
   ObservedGeneration,
   onCreation,
   Quantity,
   reasonAndMessage,
   Time,
 } from "../schema/kind.ts";
-import { patterns } from "../schema/patterns.ts";
-import { retryableRunFailures } from "../status/reasons.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { ChunkReport } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
 import { Limits, RunUsage } from "./limits.ts";
 import { IdentityRequest } from "./program-identity.ts";
 import { Reads } from "./reads.ts";
-import { backoffFields, ExitCodes } from "./retry.ts";
-import { Mode, Source } from "./run-program.ts";
+import { RetryPolicy } from "./retry.ts";
+import { AffinityRules } from "./run-affinity.ts";
+import { EnvVar, RunArtifactInput, RunInstall, WorkspaceReference } from "./run-inputs.ts";
+import { Mode, programRules, Source } from "./run-program.ts";
 
 export type RunPhase = (typeof runPhases)[number];
-
-export const WorkspaceReference = Type.Object(
-  {
-    name: ObjectName("Name of the workspace, in the namespace of the Run."),
-    kind: Type.Optional(
-      Enum(["PersistentWorkspace"], { description: "Kind of the workspace.", default: "PersistentWorkspace" }),
-    ),
-    apiGroup: Type.Optional(
-      Enum(["kruntimes.io/v1alpha1"], {
-        description: "API group and version of the workspace.",
-        default: "kruntimes.io/v1alpha1",
-      }),
-    ),
-  },
-  {
-    description:
-      "Workspace in which the Run executes. A workspace does not isolate its users, so they must trust each other.",
-  },
-);
-
-const LabelSelector = Type.Object(
-  {
-    matchLabels: Type.Optional(
-      MapOf(Type.String({ maxLength: 63 }), {
-        description: "Labels that a Run must have. All of them must match.",
-        maxProperties: 32,
-      }),
-    ),
-    matchExpressions: Type.Optional(
-      AtomicList(
-        Type.Object({
-          key: Type.String({ description: "Label key.", minLength: 1, maxLength: 317 }),
-          operator: Enum(["In", "NotIn", "Exists", "DoesNotExist"], {
-            description: "How the label relates to `values`.",
-          }),
-          values: Type.Optional(
-            AtomicList(Type.String({ maxLength: 63 }), {
-              description: "Label values for the operators `In` and `NotIn`.",
-              maxItems: 32,
-            }),
-          ),
-        }),
-        { description: "Requirements on the labels of a Run. All of them must be met.", maxItems: 32 },
-      ),
-    ),
-  },
-  { description: "Selects Runs by their labels." },
-);
-export type LabelSelector = Static<typeof LabelSelector>;
-
-const AffinityTerm = Type.Object(
-  {
-    labelSelector: LabelSelector,
-    topologyKey: Enum(["kruntimes.io/runtime-pod", "kubernetes.io/hostname"], {
-      description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node.",
-    }),
-  },
-  {
-    description: "Selects the Runs that this Run should share a Pod with (affinity) or avoid (anti-affinity).",
-  },
-);
-export type RunAffinityTerm = Static<typeof AffinityTerm>;
-
-const AffinityRules = (description: string) =>
-  Type.Object(
-    {
-      requiredDuringSchedulingIgnoredDuringExecution: Type.Optional(
-        AtomicList(AffinityTerm, {
-          description:
-            "Terms that a Pod must satisfy for the Run to be scheduled to it. The Run waits until a Pod satisfies them.",
-          maxItems: 32,
-        }),
-      ),
-      preferredDuringSchedulingIgnoredDuringExecution: Type.Optional(
-        AtomicList(
-          Type.Object({
-            weight: Type.Integer({ description: "Weight of the term, from 1 to 100.", minimum: 1, maximum: 100 }),
-            runAffinityTerm: AffinityTerm,
-          }),
-          { description: "Terms that the scheduler prefers to satisfy, but does not require.", maxItems: 32 },
-        ),
-      ),
-    },
-    { description },
-  );
-
-const EnvVar = Type.Object(
-  {
-    name: Type.String({
-      description: "Name of the variable. Names that begin with `KRUNTIME_` are reserved.",
-      minLength: 1,
-      maxLength: 256,
-      pattern: variableName.source,
-    }),
-    value: Type.Optional(Type.String({ description: "Value of the variable.", maxLength: 122880 })),
-    valueFrom: Type.Optional(
-      Type.Object(
-        {
-          secretKeyRef: Type.Optional(
-            KeyRef("Selects a key of a Secret. The Secret must be listed in the Runtime's `spec.secrets`."),
-          ),
-          configMapKeyRef: Type.Optional(
-            KeyRef("Selects a key of a ConfigMap. The ConfigMap must be listed in the Runtime's `spec.configMaps`."),
-          ),
-        },
-        {
-          description: "Reads the value from a Secret or ConfigMap, which must be listed in the Runtime's spec.",
-          "x-kubernetes-validations": [
-            {
-              rule: "has(self.secretKeyRef) != has(self.configMapKeyRef)",
-              message: "exactly one of secretKeyRef and configMapKeyRef must be set",
-            },
-          ],
-        },
-      ),
-    ),
-  },
-  {
-    "x-kubernetes-validations": [
-      { rule: "!(has(self.value) && has(self.valueFrom))", message: "value and valueFrom are mutually exclusive" },
-    ],
-  },
-);
-export type EnvVar = Static<typeof EnvVar>;
-
-export function KeyRef(description: string) {
-  return Type.Object(
-    {
-      name: ObjectName("Name of the Secret or ConfigMap."),
-      key: DataKey(
-        "Key to read. Its value must be UTF-8 text without null bytes, so encode binary data as base64. The variable's name and value can have 128 KiB together.",
-      ),
-      optional: Type.Optional(
-        Type.Boolean({ description: "If true, the variable is omitted when the object or the key does not exist." }),
-      ),
-    },
-    { description },
-  );
-}
-
-export const RunArtifactInput = Type.Object({
-  ref: ArtifactRef,
-  path: Type.String({
-    description: "Destination path of the artifact, relative to the working directory.",
-    minLength: 1,
-    maxLength: 4096,
-    pattern: patterns.inputPath,
-  }),
-  initial: Type.Optional(
-    Type.Boolean({
-      description:
-        "If true, the artifact has the initial files of the working directory. A workspace gets them only once, so later Runs and attempts keep any changes. The input must be the first input, a directory, and have the path `.`. Files without a modification time get `ref.modifiedAt`.",
-    }),
-  ),
-});
-export type RunArtifactInput = Static<typeof RunArtifactInput>;
-
-const PackageSets = (description: string) =>
-  AtomicList(Type.String({ pattern: patterns.plainName, maxLength: 100 }), {
-    description,
-    maxItems: 32,
-  });
-
-export const RunInstall = Type.Object(
-  {
-    language: Enum(["python", "node"], { description: "Language whose dependencies are installed." }),
-    file: Type.Optional(
-      Type.String({
-        description:
-          "Path of the dependency file in the source, such as `src/requirements.txt`, `api/pyproject.toml` or `web/package.json`. By default, the file is in the top directory. Steps always start in the top directory. If a `package.json` belongs to a workspace, the whole workspace is installed. A Python lock file or `requirements.txt` can have 8 MiB, and another requirements file 1 MiB.",
-        minLength: 1,
-        maxLength: 1024,
-      }),
-    ),
-    groups: Type.Optional(
-      PackageSets(
-        "Python dependency groups to install, such as `dev`. Their versions are resolved together, and a group that cannot be installed is an error. An empty list installs none. If not set, the default groups of uv or Poetry add their packages, and cause only a warning if they cannot be installed.",
-      ),
-    ),
-    extras: Type.Optional(PackageSets("Extras of the Python project to install. Defaults to none.")),
-    timeout: Type.Optional(
-      Duration(
-        "Maximum duration of the installation. The timeout of the step starts afterwards, but the timeouts of the job and the WorkflowRun include the installation. Defaults to 10m.",
-      ),
-    ),
-    env: Type.Optional(
-      ListMap(EnvVar, ["name"], {
-        description:
-          "Environment variables for the installer, such as `PIP_INDEX_URL`. The program does not receive them.",
-        maxItems: 32,
-      }),
-    ),
-  },
-  {
-    description:
-      "Installs the dependencies of the project in the `initial` artifact input. Tasks with the same dependencies share one installation.",
-  },
-);
-export type RunInstall = Static<typeof RunInstall>;
-
-export const RetryPolicy = Type.Object(
-  {
-    maxAttempts: Type.Optional(
-      Type.Integer({
-        description: "Maximum number of attempts, including the first.",
-        minimum: 1,
-        maximum: 100,
-        default: 1,
-      }),
-    ),
-    ...backoffFields(),
-    retryableReasons: Type.Optional(
-      AtomicList(Enum(retryableRunFailures), {
-        description:
-          "Failure reasons to retry. If empty, and `retryableExitCodes` is not set, all retryable failures are retried.",
-        maxItems: 32,
-      }),
-    ),
-    retryableExitCodes: ExitCodes("retryableReasons"),
-  },
-  { description: "How to retry the Run after a failed attempt." },
-);
-
-/** The valid combinations of `source`, `mode` and `workspace`. */
-export const programRules: readonly CelRule[] = [
-  {
-    rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && (has(self.mode.__function__) || (has(self.mode.task) && has(self.mode.task.chunk))))",
-    message: "inlinePath is only valid for functions",
-    fieldPath: ".source.inlinePath",
-  },
-  {
-    rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
-    message:
-      "a function requires either source.inline with source.inlinePath, or one of source.repoURL, source.archive and source.upload",
-    fieldPath: ".source",
-  },
-  {
-    rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
-    message:
-      "entrypoint requires source.repoURL, source.archive or source.upload; omit it for an inline script or a command",
-    fieldPath: ".mode.task.entrypoint",
-  },
-  {
-    rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.mode.task.compareInputs) && self.mode.task.compareInputs) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
-    message:
-      "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args",
-    fieldPath: ".source",
-  },
-  {
-    rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session) || !(has(self.source) || has(self.mode.session.snapshot) || has(self.mode.session.home))",
-    message: "a session in a workspace has the workspace's files, so it cannot set source, snapshot or home",
-    fieldPath: ".workspace",
-  },
-  {
-    rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session) || !((has(self.mode.session.pauseOnDrain) && self.mode.session.pauseOnDrain) || (has(self.mode.session.pauseOnTimeout) && self.mode.session.pauseOnTimeout))",
-    message: "a session in a workspace cannot be paused; remove pauseOnDrain and pauseOnTimeout",
-    fieldPath: ".workspace",
-  },
-  {
-    rule: "!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot)",
-    message: "a session starts with the files of either source or mode.session.snapshot; remove one of them",
-    fieldPath: ".source",
-  },
-];
 
 export const RunSpec = Type.Object(
   {

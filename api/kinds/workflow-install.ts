@@ -1,6 +1,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { AnyValue, boundOf, MapOf } from "../schema/kind.ts";
-import { RunInstall } from "./run.ts";
+import { RunInstall } from "./run-inputs.ts";
 
 export const WorkflowInstall = Type.Object(
   {

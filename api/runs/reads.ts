@@ -6,7 +6,7 @@ import { type IndexSet, unite } from "#util/index-set.ts";
 import { withoutUndefined } from "#util/json.ts";
 import { packIndexes, unpackIndexes } from "../batches/packed-indexes.ts";
 import { maxReadConfigMapKeys, maxReadFilesLength, maxReadInstallations, type Reads } from "../kinds/reads.ts";
-import type { EnvVar } from "../kinds/run.ts";
+import type { EnvVar } from "../kinds/run-inputs.ts";
 
 type Source = Reads["source"];
 type ConfigMaps = Reads["configMaps"];

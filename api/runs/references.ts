@@ -1,4 +1,5 @@
-import type { EnvVar, Run } from "../kinds/run.ts";
+import type { Run } from "../kinds/run.ts";
+import type { EnvVar } from "../kinds/run-inputs.ts";
 import type { RuntimeSpec } from "../kinds/runtime.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import type { ReferenceKind } from "../runtimes/pod-layout.ts";

@@ -1,4 +1,5 @@
-import type { LabelSelector, Run, RunAffinityTerm } from "../kinds/run.ts";
+import type { Run } from "../kinds/run.ts";
+import type { LabelSelector, RunAffinityTerm } from "../kinds/run-affinity.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import { runtimePodTopology } from "../labels.ts";
 import { labelForm, qualifiedName } from "../names.ts";

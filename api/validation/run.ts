@@ -1,5 +1,6 @@
 import { initialInputOf, initialPath } from "../artifacts/initial-input.ts";
-import type { Run, RunArtifactInput, RunInstall } from "../kinds/run.ts";
+import type { Run } from "../kinds/run.ts";
+import type { RunArtifactInput, RunInstall } from "../kinds/run-inputs.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import { isReservedVariable } from "../runs/environment.ts";
 import { modeOf, sharedOf } from "../runs/spec.ts";

@@ -100,3 +100,12 @@ function parseReport({ metadata }: PersistentWorkspace): Record<string, unknown>
 
 /** Why the files of a failed job were not saved although its Runtime saves workspaces. It ends `status.message`. */
 export const noFailedJobBudget = "spec.artifactStore.failedJobBudgetBytes of the Runtime is 0";
+
+/** Whether the workspace is saved, or its terminating Pod may still save it. */
+export function survivesPod(workspace: PersistentWorkspace | undefined): boolean {
+  if (workspace === undefined) return false;
+  return (
+    archiveToMove(workspace) !== undefined ||
+    (workspace.status?.phase === "Lost" && pendingSave(workspace.status) !== undefined)
+  );
+}

@@ -1,7 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { findRuns } from "#clients/workflow-history.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
-import { findRuns } from "#kube/workflow-history.ts";
 import { retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";
 import { printable } from "#sdk/text.ts";
 import { wasInterrupted } from "#sdk/workflows/failures.ts";

@@ -1,8 +1,8 @@
 /** Keeps a backfill's runs from overlapping the other runs of an entry with `concurrencyPolicy: Forbid`. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { countsFor } from "#clients/workflow-history.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
-import { countsFor } from "#kube/workflow-history.ts";
 import { sleep } from "#system/ports.ts";
 import { isScheduleNext } from "#workflows/schedules/backfill.ts";
 import {

@@ -2,7 +2,7 @@
 
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
-import { withArchive } from "#kube/archive-client.ts";
+import { withArchive } from "#clients/archive-client.ts";
 import { type BatchErrors, type ErrorGroup, readBatchErrors } from "#sdk/batch-errors.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { printable } from "#sdk/text.ts";

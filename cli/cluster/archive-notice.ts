@@ -2,7 +2,7 @@ import { archivedResource, archivedWorkflowRuns, lookupName, retriesSelector } f
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { withArchive } from "#kube/archive-client.ts";
+import { withArchive } from "#clients/archive-client.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Environment } from "../environment.ts";

@@ -2,7 +2,7 @@ import { archivedWorkflowRuns, isFromArchive } from "#api/archive/api.ts";
 import { callerOf } from "#api/artifacts/expiry.ts";
 import { annotations } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { readArtifactOwner } from "#kube/artifact-owner.ts";
+import { readArtifactOwner } from "#clients/artifact-owner.ts";
 import { pathOf } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { CliError } from "../errors.ts";

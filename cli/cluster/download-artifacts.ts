@@ -1,6 +1,6 @@
 /** `krt artifact download` */
 import { artifactState, describeLoss } from "#api/artifacts/expiry.ts";
-import { readArtifactLifetime } from "#kube/artifact-owner.ts";
+import { readArtifactLifetime } from "#clients/artifact-owner.ts";
 import type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { foldedName, isLocalName } from "#sdk/artifacts/local-names.ts";

@@ -1,7 +1,8 @@
 /** Finds the step of a job that `krt workflow exec` imitates, and copies the settings of its Run. */
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import type { EnvVar, Run, RunSpec } from "#api/kinds/run.ts";
+import type { Run, RunSpec } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";

@@ -5,7 +5,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/status/reasons.ts";
 import { describeContinuation, hasTakenOver } from "#api/workflows/continuation.ts";
 import { isGithubRun } from "#api/workflows/reuse-command.ts";
-import { findContinuation } from "#kube/find-continuation.ts";
+import { findContinuation } from "#clients/find-continuation.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed, wasInterrupted } from "#sdk/workflows/failures.ts";
 import type { RunTree } from "#sdk/workflows/watch-run.ts";

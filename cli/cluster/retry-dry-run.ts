@@ -1,8 +1,8 @@
 /** `krt workflow retry --dry-run` makes the controller's decision locally, so it only needs to read. */
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
-import { previewRetry, previewSkip } from "#controllers/workflow-run/actions/preview-retry.ts";
-import { readRetryTarget } from "#controllers/workflow-run/actions/read-retry-target.ts";
 import { ActionError } from "#sdk/workflows/action-request.ts";
+import { previewRetry, previewSkip } from "#workflows/actions/preview-retry.ts";
+import { readRetryTarget } from "#workflows/actions/read-retry-target.ts";
 import type { ClusterContext } from "./context.ts";
 
 /**

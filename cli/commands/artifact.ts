@@ -1,5 +1,5 @@
 import { artifactState, describeLifetime } from "#api/artifacts/expiry.ts";
-import { readArtifactLifetime } from "#kube/artifact-owner.ts";
+import { readArtifactLifetime } from "#clients/artifact-owner.ts";
 import { size } from "#sdk/text.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { deleteArtifacts } from "../cluster/delete-artifacts.ts";

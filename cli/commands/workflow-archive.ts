@@ -1,7 +1,7 @@
 import { archivedWorkflowRuns, archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { listArchived } from "#kube/archive-client.ts";
+import { listArchived } from "#clients/archive-client.ts";
 import { StatusError } from "#kube/transport.ts";
 import { parseDuration } from "#util/duration.ts";
 import { timestamp } from "#util/time.ts";

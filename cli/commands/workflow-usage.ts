@@ -4,7 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { originUids } from "#api/workflows/reuse.ts";
-import { readArchivedFamily } from "#kube/archive-client.ts";
+import { readArchivedFamily } from "#clients/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { size } from "#sdk/text.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";

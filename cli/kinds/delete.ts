@@ -1,6 +1,6 @@
 import { isFromArchive } from "#api/archive/api.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { waitForArchival } from "#kube/archive-client.ts";
+import { waitForArchival } from "#clients/archive-client.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";

@@ -2,7 +2,7 @@
 
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { readArtifactLifetime } from "#kube/artifact-owner.ts";
+import { readArtifactLifetime } from "#clients/artifact-owner.ts";
 import type { RunLogOptions } from "#sdk/logs/logs.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { ItemWriter } from "../cluster/item-writer.ts";

@@ -1,5 +1,6 @@
 import { archiveColumns, archiveGroup } from "#api/archive/api.ts";
-import { type Column, kindRecords } from "#api/kind-records.ts";
+import type { Column } from "#api/kind-columns.ts";
+import { kindRecords } from "#api/kind-records.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";

@@ -5,7 +5,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { describeContinuation, hasEndedWithoutSuccess } from "#api/workflows/continuation.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
-import { findContinuation } from "#kube/find-continuation.ts";
+import { findContinuation } from "#clients/find-continuation.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { printable } from "#sdk/text.ts";
 import { continuing, readEarlierRun } from "#sdk/workflows/reuse.ts";

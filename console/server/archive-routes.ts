@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { archivable, archivedResource } from "#api/archive/api.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { Closed, Flag, Text } from "#api/schema/contract.ts";
-import { listArchived, readArchivedFamily } from "#kube/archive-client.ts";
+import { listArchived, readArchivedFamily } from "#clients/archive-client.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { readAdoptedRuns } from "#sdk/workflows/adopted-runs.ts";

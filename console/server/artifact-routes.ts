@@ -4,7 +4,7 @@ import { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { Time } from "#api/schema/kind.ts";
-import { readArtifactLifetime } from "#kube/artifact-owner.ts";
+import { readArtifactLifetime } from "#clients/artifact-owner.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { addRoute } from "#process/routes.ts";
 import { addArtifactPreviewRoutes } from "./artifact-preview-routes.ts";

@@ -1,5 +1,5 @@
 import type { FastifyRequest } from "fastify";
-import { withArchive } from "#kube/archive-client.ts";
+import { withArchive } from "#clients/archive-client.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Cancel, Clock } from "#system/ports.ts";
 import { tokenExpiredReason } from "../protocol.ts";

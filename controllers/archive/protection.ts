@@ -7,7 +7,8 @@ import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { createFamily, ownerOf } from "#controllers/workflow-run/run/family.ts";
+import { createFamily } from "#controllers/workflow-run/run/family.ts";
+import { ownerOf } from "#workflows/runs/calls.ts";
 import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 

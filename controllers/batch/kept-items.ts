@@ -12,11 +12,11 @@ import { labels } from "#api/labels.ts";
 import { batches } from "#api/resources.ts";
 import { keptItemsOf } from "#api/workflows/reuse.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
-import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { ChunkFailure } from "#machines/batch/status.ts";
 import { subtract, unite } from "#util/index-set.ts";
+import { ownerOf } from "#workflows/runs/calls.ts";
 
 export interface EarlierBatch {
   readonly name: string;

@@ -6,10 +6,10 @@ import { type FunctionResource, maxReplicaPages, type ReplicaPage } from "#api/k
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { functions } from "#api/resources.ts";
+import { loadReplicaPage } from "#clients/past-replicas.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
-import { loadReplicaPage } from "#kube/past-replicas.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import type { EffectDeps } from "./effects.ts";
 import { childMetadata } from "./replicas.ts";

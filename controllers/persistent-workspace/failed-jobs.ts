@@ -7,7 +7,7 @@ import { failedJobBudgetOf, savesWorkspaces } from "#api/runtimes/spec.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { noFailedJobBudget } from "#api/workspaces/save.ts";
 import type { Informers } from "#controllers/informers.ts";
-import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
+import { workspaceNameOf } from "#workflows/children/workspace.ts";
 import { runtimeKeyOf } from "./jobs.ts";
 
 /**

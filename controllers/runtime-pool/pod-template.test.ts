@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
-import type { Runtime, workspaceVolumeSources } from "#api/kinds/runtime.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import type { workspaceVolumeSources } from "#api/kinds/runtime-pod.ts";
 import { podContainers, podVolumes, tokenDirectory } from "#api/runtimes/pod-layout.ts";
 import { type PoolSettings, podTemplate } from "./pod-template.ts";
 

@@ -78,7 +78,7 @@ test.each(["lost", "unseen"] as const)("a slot is nominated once if the write is
   cluster.add("x-1");
   cluster.deliver();
   cluster.decide();
-  for (const task of cluster.tasks.splice(0)) cluster.perform(task, fault);
+  for (const pendingWrite of cluster.pendingWrites.splice(0)) cluster.perform(pendingWrite, fault);
   cluster.decide();
   cluster.elapse(5000);
   expect(cluster.podsOf("w-1", "x-1").sort()).toEqual(["a?", undefined]);

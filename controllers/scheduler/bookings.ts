@@ -5,9 +5,9 @@ import { jsonEqual } from "#util/json.ts";
 import { DueSet } from "./due-set.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Objects, Times } from "./objects.ts";
+import type { WriteResult } from "./pending-write.ts";
 import { type BookingPlan, type NextRun, planBooking } from "./policies/booking.ts";
 import { pendingAction } from "./policies/pending.ts";
-import type { WriteResult } from "./task.ts";
 import type { Workload } from "./workload.ts";
 
 export interface BookingListener {

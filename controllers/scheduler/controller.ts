@@ -6,8 +6,8 @@ import { Engine } from "./engine.ts";
 import type { Plugins } from "./framework.ts";
 import { lateListing } from "./late-listing.ts";
 import { newCounters, type SchedulerMetrics } from "./metrics.ts";
+import type { PendingWrite, WriteResult } from "./pending-write.ts";
 import { defaultPlugins } from "./plugins.ts";
-import type { Task, WriteResult } from "./task.ts";
 import { write } from "./writer.ts";
 
 export interface SchedulerDeps extends CacheDeps {
@@ -102,11 +102,11 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
    */
   function decideAll(): "more" | undefined {
     while (inFlight < maxWrites) {
-      const task = engine.next(reporting < maxReports);
-      if (task === "more") return task;
-      if (task === undefined) return undefined;
+      const pendingWrite = engine.next(reporting < maxReports);
+      if (pendingWrite === "more") return pendingWrite;
+      if (pendingWrite === undefined) return undefined;
 
-      void perform(task);
+      void perform(pendingWrite);
     }
 
     return undefined;
@@ -120,42 +120,46 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     });
   }
 
-  async function perform(task: Task): Promise<void> {
-    const { uid } = task.run;
+  async function perform(pendingWrite: PendingWrite): Promise<void> {
+    const { uid } = pendingWrite.run;
     inFlight++;
-    if (task.intent.kind === "wait") reporting++;
+    if (pendingWrite.intent.kind === "wait") reporting++;
 
-    const done = execute(task, writes.get(uid));
+    const done = execute(pendingWrite, writes.get(uid));
     writes.set(uid, done);
     await done;
     if (writes.get(uid) === done) writes.delete(uid);
 
     inFlight--;
-    if (task.intent.kind === "wait") reporting--;
+    if (pendingWrite.intent.kind === "wait") reporting--;
 
     schedulePump();
   }
 
-  async function execute(task: Task, before: Promise<void> | undefined): Promise<void> {
+  async function execute(pendingWrite: PendingWrite, before: Promise<void> | undefined): Promise<void> {
     await before;
     let outcome: WriteResult = { kind: "failed" };
     try {
       const common = { client, logger, onApiError };
       outcome =
-        (await lateListing(task, { ...common, informer: caches.runtimes, cluster: engine.view })) ??
-        (await write(task, { ...common, clock, informer: caches.runs, signal: stopping.signal }));
+        (await lateListing(pendingWrite, { ...common, informer: caches.runtimes, cluster: engine.view })) ??
+        (await write(pendingWrite, { ...common, clock, informer: caches.runs, signal: stopping.signal }));
       if (outcome.kind === "written") {
         apiErrors = 0;
-        logWrite(task);
+        logWrite(pendingWrite);
       }
     } catch (error) {
-      logger.error("a status write failed unexpectedly", { run: task.run.key, runUid: task.run.uid, error });
+      logger.error("a status write failed unexpectedly", {
+        run: pendingWrite.run.key,
+        runUid: pendingWrite.run.uid,
+        error,
+      });
     }
 
-    engine.finished(task, outcome);
+    engine.finished(pendingWrite, outcome);
   }
 
-  function logWrite({ run, intent }: Task): void {
+  function logWrite({ run, intent }: PendingWrite): void {
     if (intent.kind === "takeBack")
       logger.warn("scheduler: unassigned a Run because its Pod did not claim it", { run: run.key, runUid: run.uid });
     else logger.debug(`scheduler: ${intent.kind}`, { run: run.key, runUid: run.uid, ...intent });

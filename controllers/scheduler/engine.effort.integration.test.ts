@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { maxCompared } from "./decide.ts";
+import type { PendingWrite } from "./pending-write.ts";
 import { defaultPlugins } from "./plugins.ts";
 import { RunClass } from "./run-class.ts";
-import type { Task } from "./task.ts";
 import { makePod, makeRun, makeWorkspace, type RunOptions } from "./testing/builders.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 import { decideAll, largeCluster, shapes } from "./testing/large-cluster.ts";
@@ -26,20 +26,20 @@ test.each(Object.entries(shapes))("a decision examines only a few of many Pods: 
   };
   const cluster = largeCluster(shape, size, { ...defaultPlugins, filters: [counting, ...others] });
   cluster.deliver();
-  const placed: Task[] = [];
-  decideAll(cluster, (task) => placed.push(task));
+  const placed: PendingWrite[] = [];
+  decideAll(cluster, (pendingWrite) => placed.push(pendingWrite));
   expect(placed.length).toBeGreaterThan(size.pods / 2);
   const isApart = title === "spread by required anti-affinity";
   // This counts the compared Pods and the full Pods examined before them. A Run with anti-affinity has to examine more.
   expect(examined / placed.length).toBeLessThan(isApart ? size.pods : 2 * maxCompared);
 
-  for (const task of placed) cluster.perform(task);
+  for (const pendingWrite of placed) cluster.perform(pendingWrite);
   // Each completion frees a slot on one of the full Pods, and the next Run in the queue takes it.
   examined = 0;
   for (const { run } of placed.slice(0, ends)) {
     cluster.setStatus(run.key, { phase: "Succeeded" });
     cluster.runs.deliver();
-    decideAll(cluster, (task) => cluster.perform(task));
+    decideAll(cluster, (pendingWrite) => cluster.perform(pendingWrite));
   }
 
   expect(examined / ends).toBeLessThanOrEqual(isApart ? 2 * size.pods : 2);
@@ -69,12 +69,12 @@ function workForWorkspaces(count: number, shape: (i: number) => RunOptions): num
     );
   }
 
-  const placed: Task[] = [];
+  const placed: PendingWrite[] = [];
   const placeAll = () => {
     cluster.deliver();
-    decideAll(cluster, (task) => {
-      cluster.perform(task);
-      placed.push(task);
+    decideAll(cluster, (pendingWrite) => {
+      cluster.perform(pendingWrite);
+      placed.push(pendingWrite);
     });
   };
 

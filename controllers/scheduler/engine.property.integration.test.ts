@@ -173,8 +173,11 @@ function act(cluster: FakeCluster, operation: Step, number: number): void {
       cluster.decide();
       return;
     case "write": {
-      const [task] = cluster.tasks.splice(operation.pick % Math.max(1, cluster.tasks.length), 1);
-      if (task !== undefined) cluster.perform(task, operation.fault);
+      const [pendingWrite] = cluster.pendingWrites.splice(
+        operation.pick % Math.max(1, cluster.pendingWrites.length),
+        1,
+      );
+      if (pendingWrite !== undefined) cluster.perform(pendingWrite, operation.fault);
       return;
     }
     case "deliver": {
@@ -249,7 +252,7 @@ test("no Pod is overcommitted and no Run is stranded, despite late watches, lost
         expectWithinCapacity(cluster);
       }
 
-      for (const task of cluster.tasks.splice(0)) cluster.perform(task);
+      for (const pendingWrite of cluster.pendingWrites.splice(0)) cluster.perform(pendingWrite);
       // Long enough for every back-off, but short enough that Runs are not unassigned and reassigned forever.
       for (let round = 0; round < 6; round++) {
         cluster.elapse(14_000);

@@ -313,9 +313,9 @@ test("after a conflict the Run is paused until its newer version arrives, or for
   c.deliver();
   c.decide();
   c.setStatus("ns/a", { phase: "Pending" });
-  for (const task of c.tasks.splice(0)) c.perform(task);
+  for (const pendingWrite of c.pendingWrites.splice(0)) c.perform(pendingWrite);
   c.decide();
-  expect([c.tasks, c.engine.nextDue(false)]).toEqual([[], 1000]);
+  expect([c.pendingWrites, c.engine.nextDue(false)]).toEqual([[], 1000]);
   c.settle();
   expect(podOf(c, "a")).toBe("p");
 });
@@ -325,6 +325,6 @@ test("the scheduler's own write sets no timer while the watch has not delivered 
   create(c, "a");
   c.deliver();
   c.decide();
-  for (const task of c.tasks.splice(0)) c.perform(task, "unseen");
+  for (const pendingWrite of c.pendingWrites.splice(0)) c.perform(pendingWrite, "unseen");
   expect(c.engine.nextDue(false)).toBeUndefined();
 });

@@ -10,9 +10,9 @@ import type { Plugins } from "./framework.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Counters } from "./metrics.ts";
 import type { Objects, Times } from "./objects.ts";
+import type { PendingWrite, WriteResult } from "./pending-write.ts";
 import { tryToPlace } from "./placement.ts";
 import { applyRunChange, reviewRun, unqueue } from "./routing.ts";
-import type { Task, WriteResult } from "./task.ts";
 import { wakeAfterCharges, wakeForCapacity } from "./wake-ups.ts";
 
 export class Engine {
@@ -31,14 +31,14 @@ export class Engine {
    * and more may remain, so call again soon.
    * @param reports whether to include writes that only report why Runs are waiting
    */
-  next(reports: boolean): Task | "more" | undefined {
+  next(reports: boolean): PendingWrite | "more" | undefined {
     const state = this.#state;
 
     // 1. Handle the bookings, back-offs and unclaimed assignments whose time is up.
     handleDeadlines(state);
 
     // 2. Cancel, fail or unassign a Run. These writes need no Pod, so they come first.
-    const urgent = takeUrgentTask(state);
+    const urgent = takeUrgentWrite(state);
     if (urgent !== undefined) return urgent;
 
     // 3. Choose a Pod for the next Run in the queue. A Run that finds none waits for an event that can help it.
@@ -49,9 +49,9 @@ export class Engine {
     return reports ? takeReport(state) : undefined;
   }
 
-  /** Records the outcome of a task's write. */
-  finished(task: Task, outcome: WriteResult): void {
-    recordOutcome(this.#state, task, outcome);
+  /** Records the outcome of a write. */
+  finished(pendingWrite: PendingWrite, outcome: WriteResult): void {
+    recordOutcome(this.#state, pendingWrite, outcome);
   }
 
   /** A Run changed. `next` is undefined when it was deleted, or left the watch because it has ended. */
@@ -104,7 +104,7 @@ function handleDeadlines(state: EngineState): void {
   }
 }
 
-function takeUrgentTask(state: EngineState): Task | undefined {
+function takeUrgentWrite(state: EngineState): PendingWrite | undefined {
   const { urgent, workloads, writing } = state;
   for (const [uid, intent] of urgent) {
     urgent.delete(uid);
@@ -120,21 +120,21 @@ function takeUrgentTask(state: EngineState): Task | undefined {
 }
 
 /** The number of consecutive unsuccessful decisions after which control returns to the caller. */
-const maxAttemptsWithoutTask = 32;
+const maxAttemptsWithoutWrite = 32;
 
-function placeNextRun(state: EngineState): Task | "more" | undefined {
-  for (let attempts = 0; attempts < maxAttemptsWithoutTask; attempts++) {
+function placeNextRun(state: EngineState): PendingWrite | "more" | undefined {
+  for (let attempts = 0; attempts < maxAttemptsWithoutWrite; attempts++) {
     const entry = state.queue.next();
     if (entry === undefined) return undefined;
 
-    const task = tryToPlace(state, entry);
-    if (task !== undefined) return task;
+    const pendingWrite = tryToPlace(state, entry);
+    if (pendingWrite !== undefined) return pendingWrite;
   }
 
   return "more";
 }
 
-function takeReport({ reports, times }: EngineState): Task | undefined {
+function takeReport({ reports, times }: EngineState): PendingWrite | undefined {
   const report = reports.take(times.monotonic());
   return report && { run: report.run, intent: { kind: "wait", reason: report.reason, message: report.message } };
 }
@@ -142,7 +142,7 @@ function takeReport({ reports, times }: EngineState): Task | undefined {
 /** A report that could not be written is tried again after this time. */
 const reportRetryMs = 1000;
 
-function recordOutcome(state: EngineState, { run, intent }: Task, outcome: WriteResult): void {
+function recordOutcome(state: EngineState, { run, intent }: PendingWrite, outcome: WriteResult): void {
   const { counters, pauses } = state;
   const { uid } = run;
   const now = state.times.monotonic();

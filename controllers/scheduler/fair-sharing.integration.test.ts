@@ -43,9 +43,9 @@ class OnePod {
   #schedule(): string[] {
     const before = this.#active.length;
     this.cluster.deliver();
-    decideAll(this.cluster, (task) => {
-      this.cluster.perform(task);
-      this.#active.push(task.run);
+    decideAll(this.cluster, (pendingWrite) => {
+      this.cluster.perform(pendingWrite);
+      this.#active.push(pendingWrite.run);
     });
     return this.#active.slice(before).map(({ name }) => name);
   }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { LabelSelector } from "#api/kinds/run.ts";
+import type { LabelSelector } from "#api/kinds/run-affinity.ts";
 import { LabelIndex } from "./label-index.ts";
 import { compileSelector, type Labels } from "./label-selector.ts";
 

@@ -1,4 +1,4 @@
-import type { LabelSelector } from "#api/kinds/run.ts";
+import type { LabelSelector } from "#api/kinds/run-affinity.ts";
 import { stableJson } from "#util/json.ts";
 
 export type Labels = Readonly<Record<string, string>>;

@@ -7,7 +7,7 @@ import type { Client } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import type { Logger } from "#system/ports.ts";
 import type { ClusterState } from "./decision-context.ts";
-import type { Task, WriteResult } from "./task.ts";
+import type { PendingWrite, WriteResult } from "./pending-write.ts";
 import { isApiFailure } from "./writer.ts";
 
 export interface ListingDeps {
@@ -26,7 +26,7 @@ export interface ListingDeps {
  * and the agent reports that on the Run. A Run in a bound workspace has no other Pod to wait for. Returns undefined if
  * the assignment can proceed.
  */
-export async function lateListing({ run, intent }: Task, deps: ListingDeps): Promise<WriteResult | undefined> {
+export async function lateListing({ run, intent }: PendingWrite, deps: ListingDeps): Promise<WriteResult | undefined> {
   const choosesPod = intent.kind === "nominate" || (intent.kind === "assign" && run.workspace === undefined);
   if (!choosesPod) return undefined;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { RunInstall } from "#api/kinds/run.ts";
+import type { RunInstall } from "#api/kinds/run-inputs.ts";
 import { decide } from "./decide.ts";
 import { maxPackageKeys } from "./package-keys.ts";
 import { defaultPlugins } from "./plugins.ts";

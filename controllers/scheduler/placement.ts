@@ -5,10 +5,10 @@
 import { type Decision, decide, lacksOnlyCapacity } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
 import type { Waiting } from "./explain.ts";
+import type { PendingWrite } from "./pending-write.ts";
 import { canUse, type PodState } from "./pod-state.ts";
 import { unqueue } from "./routing.ts";
 import { classKey, type Entry, type RunClass } from "./run-class.ts";
-import type { Task } from "./task.ts";
 import { releaseHold, wakeAfterCharges } from "./wake-ups.ts";
 import type { Workload } from "./workload.ts";
 
@@ -16,7 +16,7 @@ import type { Workload } from "./workload.ts";
 export const maxOvertaken = 16;
 
 /** Returns the write that gives the Run a Pod, or undefined if the Run must wait. */
-export function tryToPlace(state: EngineState, entry: Entry): Task | undefined {
+export function tryToPlace(state: EngineState, entry: Entry): PendingWrite | undefined {
   const { run, cls } = entry;
   if (cls === undefined) return undefined;
 
@@ -65,7 +65,7 @@ function decideAndCount(state: EngineState, run: Workload, hintedPods: readonly 
 }
 
 /** Counts the capacity as used from now on, and returns the write that records the choice. */
-function takeCapacity(state: EngineState, entry: Entry, { view, key }: PodState): Task | undefined {
+function takeCapacity(state: EngineState, entry: Entry, { view, key }: PodState): PendingWrite | undefined {
   const run = state.workloads.get(entry.run.uid);
   const object = state.objects.run(entry.run.key);
   if (view === undefined || run === undefined || object?.metadata.uid !== run.uid) {

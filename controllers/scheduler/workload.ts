@@ -1,4 +1,5 @@
-import type { Run, RunAffinityTerm } from "#api/kinds/run.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { RunAffinityTerm } from "#api/kinds/run-affinity.ts";
 import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations, nodeTopology } from "#api/labels.ts";
 import { objectKey } from "#api/meta.ts";

@@ -13,7 +13,7 @@ import { type Clock, type Logger, sleep } from "#system/ports.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 import { diffMergePatch } from "#util/json-edit.ts";
 import { schedulerObservers } from "./observe.ts";
-import type { Task, WriteResult } from "./task.ts";
+import type { PendingWrite, WriteResult } from "./pending-write.ts";
 
 /** The delay before resending a write that got no response, in milliseconds. It doubles each time, up to the limit. */
 const resendDelayMs = { first: 1000, max: 16_000 } as const;
@@ -36,25 +36,25 @@ export interface WriterDeps {
  * Carries out one decision: steps the statechart on the cached Run and writes the status once, with the cached
  * resourceVersion. A conflict means that the decision was based on an outdated Run.
  */
-export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> {
+export async function write(pendingWrite: PendingWrite, deps: WriterDeps): Promise<WriteResult> {
   const { clock, informer, logger } = deps;
-  const { key, uid } = task.run;
+  const { key, uid } = pendingWrite.run;
   const run = informer.get(key);
   if (run?.metadata.uid !== uid) return { kind: "superseded" };
 
   const version = run.metadata.resourceVersion;
   try {
-    const status = nextStatus(run, task, clock.now());
+    const status = nextStatus(run, pendingWrite, clock.now());
     // Include the version. Otherwise the same decision about the same Run would be rejected forever.
     if (status === undefined) return { kind: "superseded", version };
 
     const reported = withKstatus("Run", status, clock.now());
-    return await send(run, withStatus(run, reported).status, task, deps);
+    return await send(run, withStatus(run, reported).status, pendingWrite, deps);
   } catch (error) {
     logger.error("the status of a Run could not be computed", {
       run: key,
-      runUid: task.run.uid,
-      intent: task.intent.kind,
+      runUid: pendingWrite.run.uid,
+      intent: pendingWrite.intent.kind,
       error,
     });
     return { kind: "failed" };
@@ -66,9 +66,9 @@ export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> 
  * while the Run is unchanged. One of the writes then succeeds and the other conflicts. Giving up earlier would release
  * capacity that the late write then takes anyway.
  */
-async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): Promise<WriteResult> {
+async function send(run: Run, status: RunStatus, pendingWrite: PendingWrite, deps: WriterDeps): Promise<WriteResult> {
   const { client, clock, informer, signal } = deps;
-  const { uid, namespace, name } = task.run;
+  const { uid, namespace, name } = pendingWrite.run;
   const version = run.metadata.resourceVersion;
   const patch = { metadata: { uid, resourceVersion: version }, status: diffMergePatch(run.status ?? {}, status) };
   let retries = 0;
@@ -83,11 +83,11 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
       const superseded = isConflict(error) || isNotFound(error);
       if (superseded && !mayBeInFlight) return { kind: "superseded", version };
 
-      reportFailure(error, task, deps);
+      reportFailure(error, pendingWrite, deps);
       mayBeInFlight ||= error instanceof TransportError;
       if (!superseded && isFinalRejection(error, mayBeInFlight)) return { kind: "failed" };
 
-      const outcome = await verifyWrite(run, task, deps);
+      const outcome = await verifyWrite(run, pendingWrite, deps);
       if (outcome !== "unchanged") return outcome;
       if (!mayBeInFlight) return { kind: "failed" };
 
@@ -97,11 +97,11 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
   }
 }
 
-function reportFailure(error: StatusError | TransportError, task: Task, deps: WriterDeps): void {
+function reportFailure(error: StatusError | TransportError, pendingWrite: PendingWrite, deps: WriterDeps): void {
   deps.logger.warn("the status of a Run could not be written", {
-    run: task.run.key,
-    runUid: task.run.uid,
-    intent: task.intent.kind,
+    run: pendingWrite.run.key,
+    runUid: pendingWrite.run.uid,
+    intent: pendingWrite.intent.kind,
     error,
   });
   if (isApiFailure(error)) deps.onApiError(error);
@@ -121,7 +121,7 @@ export const isApiFailure = (error: StatusError | TransportError): boolean =>
   error instanceof TransportError || error.code >= 500 || error.code === 429;
 
 /** Returns the status that the decision leads to, or undefined if the decision no longer applies. */
-function nextStatus(run: Run, { intent }: Task, now: number): RunStatus | undefined {
+function nextStatus(run: Run, { intent }: PendingWrite, now: number): RunStatus | undefined {
   const { snapshot, changed, taken } = settle({
     machine: runMachine,
     snapshot: restoreRun(run.status),
@@ -131,22 +131,26 @@ function nextStatus(run: Run, { intent }: Task, now: number): RunStatus | undefi
 }
 
 /** Reads the Run until it is clear whether the write took effect. Only the object itself can show that. */
-async function verifyWrite(before: Run, task: Task, deps: WriterDeps): Promise<WriteResult | "unchanged"> {
+async function verifyWrite(
+  before: Run,
+  pendingWrite: PendingWrite,
+  deps: WriterDeps,
+): Promise<WriteResult | "unchanged"> {
   const { client, clock, signal, logger } = deps;
-  const { key, uid, namespace, name } = task.run;
+  const { key, uid, namespace, name } = pendingWrite.run;
   const version = before.metadata.resourceVersion;
   while (!signal.aborted) {
     try {
       const live = await client.of(runs).get({ namespace, name }, signal);
       if (live.metadata.uid !== uid) return { kind: "superseded", version };
       if (live.metadata.resourceVersion === version) return "unchanged";
-      return isOwnWrite(before, live, task) ? { kind: "unseen", version } : { kind: "superseded", version };
+      return isOwnWrite(before, live, pendingWrite) ? { kind: "unseen", version } : { kind: "superseded", version };
     } catch (error) {
       if (isNotFound(error)) return { kind: "superseded", version };
 
       logger.warn("a status update got no response, and the Run could not be read to check the result", {
         run: key,
-        runUid: task.run.uid,
+        runUid: pendingWrite.run.uid,
         error,
       });
       await sleep(clock, readRetryMs, signal);
@@ -160,7 +164,7 @@ async function verifyWrite(before: Run, task: Task, deps: WriterDeps): Promise<W
  * Whether the newer version's history includes this assignment or nomination. It does not matter for other writes,
  * which reserve nothing.
  */
-function isOwnWrite(before: Run, live: Run, { intent }: Task): boolean {
+function isOwnWrite(before: Run, live: Run, { intent }: PendingWrite): boolean {
   if (intent.kind === "nominate") return live.status?.nominatedPodUID === intent.podUID;
   if (intent.kind !== "assign") return true;
 

@@ -4,9 +4,9 @@ import { resourceFromAttributes } from "@opentelemetry/resources";
 import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { Informers } from "#controllers/informers.ts";
-import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { agentOptions, outboundProxy } from "#kube/outbound-proxy.ts";
 import type { Logger } from "#system/ports.ts";
+import { ownerOf } from "#workflows/runs/calls.ts";
 import { type SpanTree, spansOf } from "./spans.ts";
 
 /**

@@ -10,13 +10,14 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { createFamily, ownerOf } from "#controllers/workflow-run/run/family.ts";
+import { createFamily } from "#controllers/workflow-run/run/family.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import type { Informer } from "#kube/informer.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
+import { ownerOf } from "#workflows/runs/calls.ts";
 import { isReused } from "./reused-runs.ts";
 import { hasUnreportedActions, isStillNeeded, workflowRunTtl } from "./workflow-runs.ts";
 

@@ -6,8 +6,8 @@ import { objectKey } from "#api/meta.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { isNeededBySchedule } from "#controllers/workflow-schedule/decide.ts";
+import { ownerOf } from "#workflows/runs/calls.ts";
 import { runTtl } from "#workflows/runs/run-ttl.ts";
 import { isReused } from "./reused-runs.ts";
 

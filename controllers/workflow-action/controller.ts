@@ -13,8 +13,8 @@ import { keysOf } from "#kube/informer.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
-import { targetObservers } from "./observe-target.ts";
-import { findRejection, isTarget } from "./rejection.ts";
+import { findRejection } from "#workflows/actions/rejection.ts";
+import { isTarget, targetObservers } from "./observe-target.ts";
 import { createResultWriter } from "./result-writer.ts";
 import { resultsWithoutTarget } from "./without-target.ts";
 

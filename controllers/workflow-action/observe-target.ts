@@ -1,7 +1,8 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
+import { nextEvent } from "#machines/lib/observe.ts";
+import { restoreWorkflowAction, workflowActionMachine } from "#machines/workflow-action/machine.ts";
 
 export interface ObservedTarget {
   readonly action: WorkflowAction;
@@ -21,3 +22,16 @@ export const targetObservers: Observers<typeof workflowActionMachine, ObservedTa
     return { name, wantedUid, uid, deletionTimestamp, verb: spec.action, hasArchive, isBound, now };
   },
 };
+
+const pending = restoreWorkflowAction(undefined);
+
+/** Whether this run is not the action's target, and the statechart would look for the target in an archive. */
+export function needsArchive(action: WorkflowAction, run: WorkflowRun | undefined): boolean {
+  const observed = { action, run, hasArchive: true, now: 0 };
+  return !isTarget(action, run) && nextEvent(workflowActionMachine, pending, targetObservers, observed) === undefined;
+}
+
+/** Whether the statechart accepts this run as the action's target. */
+export function isTarget(action: WorkflowAction, run: WorkflowRun | undefined): boolean {
+  return nextEvent(workflowActionMachine, pending, targetObservers, { action, run, now: 0 }) === undefined;
+}

@@ -15,9 +15,7 @@ import {
   workflowActionStatus,
 } from "#machines/workflow-action/machine.ts";
 import { parseTime } from "#util/time.ts";
-
-/** The result of a WorkflowAction. */
-export type ActionResult = Omit<AppliedAction, "uid" | "name" | "action">;
+import type { ActionResult } from "#workflows/actions/rejection.ts";
 
 /** Writes the results of WorkflowActions. It is the only writer of their status. */
 export interface ResultWriter {

@@ -1,5 +1,5 @@
 import type { Informers } from "#controllers/informers.ts";
-import type { ActionResult } from "./result-writer.ts";
+import type { ActionResult } from "#workflows/actions/rejection.ts";
 
 const byCaches = new WeakMap<Informers, Map<string, ActionResult>>();
 

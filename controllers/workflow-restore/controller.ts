@@ -7,22 +7,17 @@ import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordEvent } from "#controllers/status-events.ts";
-import {
-  type ActionResult,
-  createResultWriter,
-  findRejection,
-  needsArchive,
-  resultsWithoutTarget,
-} from "#controllers/workflow-action/index.ts";
-import { inOrder } from "#controllers/workflow-run/actions/apply.ts";
-import { readChangedTemplates } from "#controllers/workflow-run/actions/changed-templates.ts";
-import { ownerOf } from "#controllers/workflow-run/run/family.ts";
+import { createResultWriter, needsArchive, resultsWithoutTarget } from "#controllers/workflow-action/index.ts";
 import { createGraphs } from "#controllers/workflow-run/run/graphs.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { StatusError } from "#kube/transport.ts";
+import { inOrder } from "#workflows/actions/apply.ts";
+import { readChangedTemplates } from "#workflows/actions/changed-templates.ts";
+import { type ActionResult, findRejection } from "#workflows/actions/rejection.ts";
+import { ownerOf } from "#workflows/runs/calls.ts";
 import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { archiveObservers, rejectionObservers } from "./observe-archive.ts";
 import { readContinuation } from "./read-continuation.ts";

@@ -12,17 +12,17 @@ import { groupsAnnotation, inheritedGroups } from "#api/workflows/concurrency-gr
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
-import { calledRunOf } from "#controllers/workflow-run/actions/kept-calls.ts";
 import { writeStatus } from "#controllers/workflow-run/status/write.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { failure, isAlreadyExists, StatusError } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
+import { calledRunOf } from "#workflows/actions/kept-calls.ts";
+import { inheritedStatus } from "#workflows/actions/recreated-run.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
 import { childWorkflowRun } from "#workflows/children/workflow-run.ts";
 import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { buildTemplateSnapshot } from "#workflows/templates/snapshot.ts";
-import { inheritedStatus } from "./retry-archived.ts";
 
 /**
  * Builds the placeholder of a top-level run. It has no owners, because a deleted owner would have it garbage collected.

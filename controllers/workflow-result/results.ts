@@ -5,8 +5,8 @@ import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts"
 import { labels } from "#api/labels.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
-import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { parseTime } from "#util/time.ts";
+import { ownerOf } from "#workflows/runs/calls.ts";
 
 export type Results = Pick<WorkflowStatus, "lastRun" | "lastSuccessTime" | "lastFailureTime">;
 

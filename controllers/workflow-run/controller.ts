@@ -27,13 +27,13 @@ import type { ObservedState } from "./run/context.ts";
 import type { Effect } from "./run/effects.ts";
 import { noteContact } from "./run/outages.ts";
 import { type ControllerState, createControllerState, recall, recallOutages, type WorkflowSettings } from "./state.ts";
-import { persist } from "./status/persist.ts";
+import { persist } from "./status/write.ts";
 import type { Limiter } from "./throttle.ts";
 import { watch } from "./watches.ts";
 
 function reconcile(state: ControllerState, key: string, signal: AbortSignal): Promise<Outcome> {
   const context: ReconcileContext = { signal };
-  const stages: Reconciler<ObservedState, WorkflowRunStatus, Task> = {
+  const stages: Reconciler<ObservedState, WorkflowRunStatus, ControllerEffect> = {
     // 1. Read the run, its graph of jobs, its children and its pending WorkflowActions.
     gather: () => gather(state, key),
 
@@ -44,7 +44,7 @@ function reconcile(state: ControllerState, key: string, signal: AbortSignal): Pr
     persist: (observed, status) => persist(state, observed, status),
 
     // 4. Report the results of the actions, and create or cancel children. Jobs do not wait for each other.
-    run: (task, observed) => perform(state, context, task, observed),
+    run: (effect, observed) => perform(state, context, effect, observed),
     lanes: { laneOf, limit: maxConcurrentEffects },
 
     // 5. Request another reconcile if no watch or deadline would.
@@ -79,7 +79,7 @@ interface ReconcileContext {
 }
 
 /** The work that follows the status write. */
-type Task = Effect | ReportResults | FollowUp;
+type ControllerEffect = Effect | ReportResults | FollowUp;
 
 interface ReportResults {
   readonly type: "reportResults";
@@ -98,7 +98,7 @@ async function decide(
   context: ReconcileContext,
   observed: ObservedState,
   time: ReconcileTimer,
-): Promise<Decision<WorkflowRunStatus, Task>> {
+): Promise<Decision<WorkflowRunStatus, ControllerEffect>> {
   const outages = recallOutages(state, observed.run);
   noteContact(outages, time.now);
 
@@ -133,22 +133,22 @@ function updatePace(
   return state.throttle.limiter({ wideSince: memory.wideSince, signal, isAwaited });
 }
 
-/** The tasks of one lane run in order, and different lanes run concurrently. */
-function laneOf(task: Task): string {
-  return task.type === "followUp" || task.type === "reportResults" ? task.type : `job ${task.job}`;
+/** The effects of one lane run in order, and different lanes run concurrently. */
+function laneOf(effect: ControllerEffect): string {
+  return effect.type === "followUp" || effect.type === "reportResults" ? effect.type : `job ${effect.job}`;
 }
 
 async function perform(
   state: ControllerState,
   { limiter }: ReconcileContext,
-  task: Task,
+  effect: ControllerEffect,
   observed: ObservedState,
 ): Promise<void> {
-  if (task.type === "reportResults") return reportResults(state, task, observed);
-  if (task.type === "followUp") return state.effects.follow(observed, task.status);
+  if (effect.type === "reportResults") return reportResults(state, effect, observed);
+  if (effect.type === "followUp") return state.effects.follow(observed, effect.status);
 
-  const request = () => state.effects.perform(task, observed);
-  const startsStep = task.type === "createRun" || task.type === "createWorkspace";
+  const request = () => state.effects.perform(effect, observed);
+  const startsStep = effect.type === "createRun" || effect.type === "createWorkspace";
   return startsStep && limiter ? limiter(request) : request();
 }
 

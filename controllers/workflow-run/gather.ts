@@ -11,16 +11,16 @@ import { dependsOnStore } from "#api/workspaces/save.ts";
 import { type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isDraining } from "#controllers/pods.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
+import type { EarlierWork } from "#workflows/actions/attempt.ts";
+import { readChangedTemplates, readRevision } from "#workflows/actions/changed-templates.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
+import { retryByCaller, waitsForResume } from "#workflows/runs/calls.ts";
 import { isPlaceholder } from "#workflows/runs/restored-run.ts";
-import { readChangedTemplates, readRevision } from "./actions/changed-templates.ts";
 import { needsTermination } from "./children/follow-ups.ts";
 import { findChildren } from "./children/lookup.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children/names.ts";
-import { inheritMetadata } from "./reuse/inherit.ts";
-import { withEarlierRun } from "./reuse/with-earlier-run.ts";
-import type { EarlierWork, Graph, ObservedState } from "./run/context.ts";
-import { retryByCaller, waitsForResume } from "./run/family.ts";
+import { inheritMetadata, withEarlierRun } from "./reuse/read-earlier.ts";
+import type { Graph, ObservedState } from "./run/context.ts";
 import { type ControllerState, forget, recall } from "./state.ts";
 
 /** Returns undefined if the run does not exist, or has nothing left to do. */

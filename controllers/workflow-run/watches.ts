@@ -11,8 +11,8 @@ import { awaitsJobEnd } from "#api/workspaces/job-end.ts";
 import { isDraining } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { Controller } from "#kube/controller.ts";
+import { ownerOf, retryByCaller } from "#workflows/runs/calls.ts";
 import { debounceMs, idlesSlot, isRoutine, nextStepDelayMs, routineDelayMs } from "./pace.ts";
-import { ownerOf, retryByCaller } from "./run/family.ts";
 import { type ControllerState, forget } from "./state.ts";
 
 export function watch(state: ControllerState, queue: Pick<Controller, "enqueue">): void {

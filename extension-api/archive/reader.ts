@@ -6,7 +6,7 @@ import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { type Archive, type ArchiveRecord, InvalidQueryError, type MemberRef } from "#archive/port.ts";
-import type { GetArchived } from "#kube/archive-client.ts";
+import type { GetArchived } from "#clients/archive-client.ts";
 import { leases, namespaces } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { KubeDeps, ObjectRef, ResourceType } from "#kube/resource.ts";

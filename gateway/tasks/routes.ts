@@ -6,7 +6,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { Closed, Text } from "#api/schema/contract.ts";
 import { causes } from "#api/status/causes.ts";
-import { withArchive } from "#kube/archive-client.ts";
+import { withArchive } from "#clients/archive-client.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";

@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
+import type { ArtifactStoreSpec } from "#api/kinds/runtime-artifact-store.ts";
 import type { Volume, VolumeMount } from "#kube/builtin.ts";
 
 /** What the agent's container needs to reach a store. */

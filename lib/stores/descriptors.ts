@@ -1,4 +1,4 @@
-import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
+import type { ArtifactStoreSpec } from "#api/kinds/runtime-artifact-store.ts";
 import { type AgentPod, agentFlag } from "#api/runtimes/agent-pod.ts";
 import type { StoreAccess, StoreDescriptor } from "./descriptor.ts";
 import { filesystemDescriptor } from "./filesystem/descriptor.ts";

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import type { EnvVar } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import { MemoryReferences } from "#runtime/testing/memory-references.ts";
 import { programEnvironment } from "./environment.ts";
 import { Lookup } from "./lookup.ts";

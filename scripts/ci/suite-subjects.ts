@@ -46,6 +46,7 @@ const savedWorkspaces = [
 const agentProtocol = [
   "{api,runtime,lib/agent-link,lib/serving,extension-api,workflows/github/runner,workflows/step-runner}/**",
   "controllers/{scheduler,run-recovery,workflow-run}/**",
+  "{workflows/actions,lib/clients}/**",
 ];
 
 export const suites: Readonly<Record<string, Suite>> = {
@@ -64,7 +65,10 @@ export const suites: Readonly<Record<string, Suite>> = {
       "cli/manifests/**",
     ],
   },
-  model: { tests: ["test/model/**"], subject: ["{machines,controllers,runtime/agent,workflows/retry}/**"] },
+  model: {
+    tests: ["test/model/**"],
+    subject: ["{machines,controllers,runtime/agent,workflows/actions,workflows/retry}/**"],
+  },
   mutation: { tests: ["test/model/**"], subject: ["machines/**", "scripts/{mutation,statecharts-diff}{.ts,/**}"] },
   installations: {
     tests: ["scripts/ci/installations.sh"],

@@ -6,7 +6,7 @@ import { posix } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 
 /** The layers that the cluster's components and the SDK build on. */
-const libraries = ["api", "machines", "system", "kube", "process", "tls", "files", "stores", "workflows"];
+const libraries = ["api", "machines", "system", "kube", "clients", "process", "tls", "files", "stores", "workflows"];
 
 /**
  * What each layer may import from, besides itself and `util`. A layer is a folder that has an alias in package.json.
@@ -17,13 +17,14 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   machines: ["api"],
   system: [],
   kube: ["api", "machines", "system"],
+  clients: ["api", "system", "kube"],
   tls: ["api", "system", "kube"],
   process: ["api", "machines", "system", "kube", "tls"],
   "agent-link": ["api", "system", "kube", "process", "tls"],
   serving: ["api", "agent-link", "system", "kube", "process", "tls"],
   files: ["api", "system", "kube", "process", "tls"],
   stores: ["api", "system", "kube", "process", "tls", "files"],
-  workflows: ["api", "machines", "system", "kube"],
+  workflows: ["api", "machines", "system", "kube", "clients"],
   archive: ["api", "system", "kube", "process", "stores", "workflows"],
   controllers: [...libraries, "agent-link", "archive"],
   webhook: libraries,
@@ -44,8 +45,8 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "runtime",
     "apiserver",
   ],
-  console: ["api", "machines", "system", "kube", "process", "tls", "workflows", "sdk"],
-  cli: ["api", "machines", "system", "kube", "process", "tls", "workflows", "sdk"],
+  console: ["api", "machines", "system", "kube", "clients", "process", "tls", "workflows", "sdk"],
+  cli: ["api", "machines", "system", "kube", "clients", "process", "tls", "workflows", "sdk"],
 };
 
 /** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
@@ -57,9 +58,7 @@ const hosts: Readonly<Record<string, readonly string[]>> = {
   "cli/system/state-directories.ts": ["local"],
   "cli/lint/server.ts": ["apiserver", "local"],
   "cli/commands/console.ts": ["console"],
-  "cli/cluster/retry-dry-run.ts": ["controllers"],
   "console/server/artifact-files.ts": ["stores"],
-  "console/server/preview-routes.ts": ["controllers"],
 };
 
 /** Front ends use `sdk/typescript/` to follow and wait. The console's server forwards watches of any kind unchanged. */

@@ -78,13 +78,13 @@ export const equivalents: readonly Equivalent[] = [
     why: "the same check runs on the live object before anything is deleted",
   },
   {
-    file: "controllers/workflow-run/actions/gates.ts",
+    file: "workflows/actions/gates.ts",
     line: 'if (jobPlan === undefined || job.phase !== "Suspended") continue;',
     replacements: ["false"],
     why: "a job is Suspended in the same write as its gate, which is checked next",
   },
   {
-    file: "controllers/workflow-run/actions/gates.ts",
+    file: "workflows/actions/gates.ts",
     line: 'if (work === undefined || status?.phase !== "Suspended") continue;',
     replacements: ["false"],
     why: forTypes,

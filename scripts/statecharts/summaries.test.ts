@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { type WorkflowActionSpec, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { applyActions } from "#controllers/workflow-run/actions/apply.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
+import { applyActions } from "#workflows/actions/apply.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { summaries } from "./summaries.ts";
 import { type Explanation, type Summary, summaryGraph } from "./summary.ts";

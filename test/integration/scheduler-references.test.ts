@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { EnvVar } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import { runtimes } from "#api/resources.ts";
 import type { Fault } from "#apiserver/faults.ts";
 import { references } from "#controllers/runtime-pool/references.ts";

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { EnvVar, Run, RunSpec } from "#api/kinds/run.ts";
+import type { Run, RunSpec } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { configMaps, events, persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, claim, defaultRuntime, namespace, TestCluster } from "./support/cluster.ts";

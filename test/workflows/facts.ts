@@ -1,6 +1,6 @@
 /** The results of a scenario, in a form that both the interpreter and a cluster can report. */
 
-import type { RunInstall } from "#api/kinds/run.ts";
+import type { RunInstall } from "#api/kinds/run-inputs.ts";
 
 type Outputs = Readonly<Record<string, string>> | undefined;
 

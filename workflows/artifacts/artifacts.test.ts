@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
+import type { ArtifactStoreSpec } from "#api/kinds/runtime-artifact-store.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { JobPlan, StepPlan } from "../plan.ts";
 import { checkStores, resolveArtifacts, type StoreOwner, storeMismatch, whyUnreadable } from "./artifacts.ts";

@@ -1,6 +1,6 @@
 import { describeStore, storeLocations } from "#api/artifacts/store-location.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { RunArtifactInput } from "#api/kinds/run.ts";
+import type { RunArtifactInput } from "#api/kinds/run-inputs.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { listOf } from "../compile/field-error.ts";

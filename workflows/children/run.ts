@@ -1,4 +1,5 @@
-import type { Run, RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
+import type { Run, RunSpec } from "#api/kinds/run.ts";
+import type { RunArtifactInput } from "#api/kinds/run-inputs.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, apiVersion, workflowSecrets } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";

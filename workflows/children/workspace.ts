@@ -7,6 +7,7 @@ import { persistentWorkspaces } from "#api/resources.ts";
 import { hasFirstRules, rulesVersionOf } from "#api/workflows/rules-version.ts";
 import { awaitsFirstRun } from "#api/workspaces/binding.ts";
 import { noFailedJobBudget } from "#api/workspaces/save.ts";
+import type { JobFields } from "#machines/job/status.ts";
 import type { WorkspaceFacts } from "#machines/workflow-action/partial-jobs.ts";
 import { childMeta } from "./meta.ts";
 
@@ -93,4 +94,13 @@ export function workspaceFacts(workspace: PersistentWorkspace | undefined): Work
     ...(status?.message?.endsWith(noFailedJobBudget) && { saveError: noFailedJobBudget }),
     ...(status?.save?.error && { saveError: status.save.error }),
   };
+}
+
+/** Returns the name of the workspace for a job's current attempt. */
+export function workspaceNameOf(
+  owner: WorkflowRun,
+  id: string,
+  { attempt = 1, collision = 0, opened }: JobFields,
+): string {
+  return childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
 }

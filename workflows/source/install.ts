@@ -1,6 +1,6 @@
 /** Compiles `source.install`, and decides which jobs get the packages. */
 
-import type { RunInstall } from "#api/kinds/run.ts";
+import type { RunInstall } from "#api/kinds/run-inputs.ts";
 import type { WorkflowInstall } from "#api/kinds/workflow-install.ts";
 import { type Reference, referencesIn } from "#api/runs/references.ts";
 import { forbidden, invalid } from "#api/validation/rule.ts";

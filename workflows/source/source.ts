@@ -2,7 +2,7 @@
 
 import { initialPath } from "#api/artifacts/initial-input.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { RunArtifactInput } from "#api/kinds/run.ts";
+import type { RunArtifactInput } from "#api/kinds/run-inputs.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { RunSources } from "#api/kinds/workflow-source.ts";
 import { forbidden, invalid, required } from "#api/validation/rule.ts";

@@ -1,5 +1,5 @@
 import { Type } from "@sinclair/typebox";
-import { KeyRef } from "#api/kinds/run.ts";
+import { KeyRef } from "#api/kinds/run-inputs.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
 import { type FieldError, under } from "../compile/field-error.ts";

@@ -1,4 +1,4 @@
-import type { EnvVar } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import { canSpanLines, multilineFields } from "#util/injected-entries.ts";
 import type { ContextValues } from "../expressions/evaluate.ts";
 

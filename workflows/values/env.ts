@@ -1,4 +1,5 @@
-import { type EnvVar, RunSpec } from "#api/kinds/run.ts";
+import { RunSpec } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import type { Expression } from "../expressions/compile.ts";

@@ -4,7 +4,7 @@
  * lists the affected inputs in the run.
  */
 
-import type { EnvVar } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
 import { deniedNodeOptionsVariable } from "#api/runs/environment.ts";

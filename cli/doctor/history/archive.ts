@@ -3,7 +3,7 @@ import { archivedWorkflowRuns, archiveSelector } from "#api/archive/api.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { createdAt } from "#api/meta.ts";
-import { readArchivedFamily } from "#kube/archive-client.ts";
+import { readArchivedFamily } from "#clients/archive-client.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { humanDuration } from "#util/human-duration.ts";

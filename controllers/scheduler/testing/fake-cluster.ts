@@ -14,8 +14,8 @@ import type { Plugins } from "../framework.ts";
 import { newCounters } from "../metrics.ts";
 import type { Objects } from "../objects.ts";
 import { schedulerObservers } from "../observe.ts";
+import type { PendingWrite, WriteResult } from "../pending-write.ts";
 import { defaultPlugins } from "../plugins.ts";
-import type { Task, WriteResult } from "../task.ts";
 import { makeReplicaSet, makeRuntime } from "./builders.ts";
 
 /** The engine sees only the fields that the real cache keeps. */
@@ -88,7 +88,7 @@ export class FakeCluster {
   readonly sets: Kind<ReplicaSet>;
   readonly workspaces: Kind<PersistentWorkspace>;
   readonly engine: Engine;
-  readonly tasks: Task[] = [];
+  readonly pendingWrites: PendingWrite[] = [];
   #version = 1;
 
   constructor(plugins: Plugins = defaultPlugins) {
@@ -139,25 +139,25 @@ export class FakeCluster {
     this.runs.set({ ...run, metadata: { ...run.metadata, resourceVersion: this.version() }, status });
   }
 
-  /** Makes all pending decisions, and queues their tasks in {@link tasks}. */
+  /** Makes all pending decisions, and queues their writes in {@link pendingWrites}. */
   decide(): void {
     for (;;) {
-      const task = this.engine.next(true);
-      if (task === undefined) return;
-      if (task !== "more") this.tasks.push(task);
+      const pendingWrite = this.engine.next(true);
+      if (pendingWrite === undefined) return;
+      if (pendingWrite !== "more") this.pendingWrites.push(pendingWrite);
     }
   }
 
   /**
-   * Performs a task against the real objects.
+   * Performs a write against the real objects.
    * @param fault with `lost`, nothing is written. With `unseen`, the write succeeds, but the engine learns of it only
    * through the watch.
    */
-  perform(task: Task, fault?: "lost" | "unseen"): void {
-    this.engine.finished(task, this.#write(task, fault));
+  perform(pendingWrite: PendingWrite, fault?: "lost" | "unseen"): void {
+    this.engine.finished(pendingWrite, this.#write(pendingWrite, fault));
   }
 
-  #write({ run, intent }: Task, fault: "lost" | "unseen" | undefined): WriteResult {
+  #write({ run, intent }: PendingWrite, fault: "lost" | "unseen" | undefined): WriteResult {
     const { key, uid } = run;
     const known = this.runs.cached.get(key);
     if (known?.metadata.uid !== uid) return { kind: "superseded" };
@@ -191,10 +191,10 @@ export class FakeCluster {
     for (let round = 0; round < 1000; round++) {
       this.deliver();
       this.decide();
-      const task = this.tasks.shift();
-      if (task === undefined) return;
+      const pendingWrite = this.pendingWrites.shift();
+      if (pendingWrite === undefined) return;
 
-      this.perform(task);
+      this.perform(pendingWrite);
     }
 
     throw new Error("the engine does not come to rest");

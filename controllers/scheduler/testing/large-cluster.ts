@@ -1,5 +1,5 @@
 import type { Plugins } from "../framework.ts";
-import type { Task } from "../task.ts";
+import type { PendingWrite } from "../pending-write.ts";
 import { makePod, makeRun, makeWorkspace, prefers, type RunOptions, requires } from "./builders.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 
@@ -52,8 +52,9 @@ export function largeCluster(shape: Shape, size: ClusterSize, plugins?: Plugins)
 /** Makes decisions until none are left. @param next calls the engine, and defaults to a plain call */
 export function decideAll(
   { engine }: FakeCluster,
-  onTask: (task: Task) => void,
-  next: () => Task | "more" | undefined = () => engine.next(false),
+  onWrite: (pendingWrite: PendingWrite) => void,
+  next: () => PendingWrite | "more" | undefined = () => engine.next(false),
 ): void {
-  for (let task = next(); task !== undefined; task = next()) if (task !== "more") onTask(task);
+  for (let pendingWrite = next(); pendingWrite !== undefined; pendingWrite = next())
+    if (pendingWrite !== "more") onWrite(pendingWrite);
 }

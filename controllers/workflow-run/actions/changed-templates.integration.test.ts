@@ -2,8 +2,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
-import { previewRetry } from "./preview-retry.ts";
-import { readRetryTarget } from "./read-retry-target.ts";
+import { previewRetry } from "#workflows/actions/preview-retry.ts";
+import { readRetryTarget } from "#workflows/actions/read-retry-target.ts";
 
 let fixture: ActionFixture;
 beforeEach(async () => {

@@ -5,8 +5,8 @@ import { workflowRuns } from "#api/resources.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { createResultWriter, isTarget, stamp } from "#controllers/workflow-action/index.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
+import { inOrder } from "#workflows/actions/apply.ts";
 import type { Inbox } from "../run/context.ts";
-import { inOrder } from "./apply.ts";
 
 /** The part of the workflow controller that handles WorkflowAction objects. */
 export interface ActionInbox {

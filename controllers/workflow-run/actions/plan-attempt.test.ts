@@ -7,8 +7,8 @@ import { labels } from "#api/labels.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
 import { artifact } from "#test/model/samples/samples.ts";
 import { timestamp } from "#util/time.ts";
+import { applyActions } from "#workflows/actions/apply.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
-import { applyActions } from "./apply.ts";
 
 const now = Date.UTC(2030, 0, 1);
 const script = { "runs-on": "bash", steps: [{ run: "true" }] };

@@ -6,8 +6,8 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { type ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { forAllWithFixture } from "#test/support/fixture-property.ts";
 import { oneOf } from "#test/support/for-all.ts";
-import { previewRetry, previewSkip } from "./preview-retry.ts";
-import { readRetryTarget } from "./read-retry-target.ts";
+import { previewRetry, previewSkip } from "#workflows/actions/preview-retry.ts";
+import { readRetryTarget } from "#workflows/actions/read-retry-target.ts";
 
 const named = (name: string) => ({ name, namespace });
 

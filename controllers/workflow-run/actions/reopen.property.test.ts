@@ -7,9 +7,9 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type JobStatus, maxJobAttempts } from "#api/kinds/workflow-run.ts";
 import { timestamp } from "#util/time.ts";
+import { reopenJobs } from "#workflows/actions/reopen.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { retrySet } from "#workflows/retry/retry-set.ts";
-import { reopenJobs } from "./reopen.ts";
 
 const compiled = compileWorkflow(
   {

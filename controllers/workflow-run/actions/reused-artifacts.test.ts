@@ -4,7 +4,7 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { timestamp } from "#util/time.ts";
-import { previewRetry, previewSkip } from "./preview-retry.ts";
+import { previewRetry, previewSkip } from "#workflows/actions/preview-retry.ts";
 
 const now = Date.UTC(2030, 0, 1);
 

@@ -9,9 +9,9 @@ import type { EvictionThreshold } from "#api/workspaces/eviction.ts";
 import { awaitsJobEnd, hasJobEnded } from "#api/workspaces/job-end.ts";
 import { archiveToMove } from "#api/workspaces/save.ts";
 import { isActive } from "#machines/work/derive.ts";
-import { keptFiles } from "#workflows/children/workspace.ts";
+import { keptFiles, workspaceNameOf } from "#workflows/children/workspace.ts";
 import { withdrawnRunOf } from "../job/unready-pod.ts";
-import { isSuperseded, workspaceNameOf } from "../job/workspace.ts";
+import { isSuperseded } from "../job/workspace.ts";
 import { allOwned, ifOwned, type ObservedState } from "../run/context.ts";
 
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */

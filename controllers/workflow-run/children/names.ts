@@ -1,8 +1,8 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { workspaceDueTime } from "#machines/job/retry.ts";
-import { workspaceNameOf } from "../job/workspace.ts";
-import { calledRunName } from "../run/family.ts";
+import { workspaceNameOf } from "#workflows/children/workspace.ts";
+import { calledRunName } from "#workflows/runs/calls.ts";
 
 /** Returns the names of the unfinished Runs in the stored status. */
 export function namedRuns(run: WorkflowRun): string[] {

@@ -17,8 +17,9 @@ import {
 import { nextEvent } from "#machines/lib/observe.ts";
 import type { Clock } from "#system/ports.ts";
 import { jsonEqual } from "#util/json.ts";
+import { isNeededBy } from "#workflows/runs/calls.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
-import { createFamily, isNeededBy } from "../run/family.ts";
+import { createFamily } from "../run/family.ts";
 import { findDeadlocks, type Waiter } from "./deadlocks.ts";
 import { watchLeftovers } from "./leftovers.ts";
 import { byAge, groupKeyOf, groupsAround, idOf, type Member, memberAbove, memberAround, membersOf } from "./members.ts";

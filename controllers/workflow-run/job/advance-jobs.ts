@@ -2,24 +2,24 @@ import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { StopRequest } from "#machines/job/cancel.ts";
 import { hasFreeSlot, type Slots } from "#machines/job/start.ts";
+import { isActive } from "#machines/work/derive.ts";
 import type { WorkflowRunEvent } from "#machines/workflow-run/machine.ts";
 import { jsonEqual } from "#util/json.ts";
 import type { Work } from "#util/work.ts";
+import { instancesIn, newInstance } from "#workflows/matrix/instances.ts";
 import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
+import { type Budget, growthOf } from "#workflows/runs/status-budget.ts";
 import { limitsOf, memberOf } from "#workflows/values/values.ts";
 import { GroupMemberships, holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { type RunContext, valuesOf } from "../run/context.ts";
 import { observeGitSources } from "../run/git-sources.ts";
 import { observeEnding } from "../run/observers.ts";
-import { type Budget, growthOf } from "../status/budget.ts";
 import { type AnyJobEffect, advanceJob, advanceMatrixJob } from "./advance.ts";
 import { type Backlog, backlogOf, currentRunName } from "./backlog.ts";
 import { type JobContext, jobValuesOf, selectJob, sharedContext } from "./context.ts";
-import { instancesIn, newInstance } from "./instances.ts";
 import { matrixOf } from "./observe-matrix.ts";
 import { slotFacts } from "./observe-start.ts";
 import { observeRunStop } from "./observe-stop.ts";
-import { SlotUsage } from "./slots.ts";
 
 export type EffectOfJob = AnyJobEffect & { readonly job: string };
 
@@ -183,4 +183,37 @@ function* advanceMatrix(result: Accumulator, job: JobPlan): Work<void> {
   }
 
   setJob(result, job.id, advanceMatrixJob(contextOf(result, job)).status);
+}
+
+/** Counts the jobs that use a slot under `spec.parallelism`, or the instances that use a slot under `max-parallel`. */
+export class SlotUsage {
+  readonly running = new Set<string>();
+  /**
+   * The jobs that have joined their concurrency group, but have not started. Without a slot, such a job could hold the
+   * group while the job that has the slot waits for it, and the instances of a matrix would displace each other in the
+   * group.
+   */
+  readonly reserved = new Set<string>();
+  readonly #memberships: GroupMemberships;
+
+  constructor(jobs: Iterable<readonly [string, JobStatus]>, memberships: GroupMemberships) {
+    this.#memberships = memberships;
+    for (const [id, status] of jobs) this.set(id, status);
+  }
+
+  get used(): number {
+    return this.running.size + this.reserved.size;
+  }
+
+  set(id: string, status: JobStatus): void {
+    this.delete(id);
+    if (status.instances !== undefined || hasEnded(status.phase)) return;
+    if (isActive(status)) this.running.add(id);
+    else if (this.#memberships.of(id) !== undefined) this.reserved.add(id);
+  }
+
+  delete(id: string): void {
+    this.running.delete(id);
+    this.reserved.delete(id);
+  }
 }

@@ -14,8 +14,8 @@ import { type ChildWorkflowRunInput, childWorkflowRun } from "#workflows/childre
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import type { InputValue } from "#workflows/inputs/inputs.ts";
 import { callOf, type WorkflowWork } from "#workflows/plan.ts";
+import { awaitsNextAttempt, calledRunName } from "#workflows/runs/calls.ts";
 import { ifOwned } from "../run/context.ts";
-import { awaitsNextAttempt, calledRunName } from "../run/family.ts";
 import type { ChildKind, NotBuilt } from "./child-kind.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
 import { callReads } from "./reads.ts";

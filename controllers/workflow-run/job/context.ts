@@ -9,10 +9,10 @@ import { fetchedFor } from "#workflows/git/fetched.ts";
 import { planOf } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import { type StoredSource, sourceOf } from "#workflows/reuse/compare-job.ts";
+import { type Budget, growthOf, statusBudget } from "#workflows/runs/status-budget.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/values/env.ts";
 import { headValues, type Instance, memberOf } from "#workflows/values/values.ts";
 import { planIn, type RunContext, valuesOf } from "../run/context.ts";
-import { type Budget, growthOf, statusBudget } from "../status/budget.ts";
 import type { Backlog } from "./backlog.ts";
 
 export type Jobs = Readonly<Record<string, JobStatus>>;

@@ -15,9 +15,10 @@ import { hasJobEnded } from "#api/workspaces/job-end.ts";
 import { archiveToMove, savedArchive } from "#api/workspaces/save.ts";
 import { parseTime } from "#util/time.ts";
 import type { ChildWorkspaceInput } from "#workflows/children/workspace.ts";
+import { workspaceNameOf } from "#workflows/children/workspace.ts";
 import { needsTermination } from "../children/follow-ups.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
-import { notRestored, workspaceNameOf } from "./workspace.ts";
+import { notRestored } from "./workspace.ts";
 
 /** The sweep does not keep the archive of a successful job. */
 const keepsArchive = ({ phase }: JobStatus): boolean => hasEnded(phase) && phase !== "Succeeded";

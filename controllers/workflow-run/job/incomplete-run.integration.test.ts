@@ -3,8 +3,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { job, step, WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
+import { bytesOf } from "#workflows/runs/status-budget.ts";
 import { createWorkflowRunController } from "../controller.ts";
-import { bytesOf } from "../status/budget.ts";
 
 test.each(["Terminated", "TimedOut"])(
   "a run that is %s between two jobs has the outputs of the first",

@@ -4,6 +4,7 @@ import type { Observers } from "#machines/lib/observe.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
 import { timestamp } from "#util/time.ts";
 import { childWorkflowRunNameOf } from "#workflows/children/workflow-run.ts";
+import { bytesOf, jobBytes } from "#workflows/runs/status-budget.ts";
 import {
   observeMissing,
   observeRejection,
@@ -13,7 +14,6 @@ import {
   recordChildAfterMs,
 } from "../children/observe.ts";
 import { firstSeen } from "../run/context.ts";
-import { bytesOf, jobBytes } from "../status/budget.ts";
 import type { Child, ChildKind, ChildResult } from "./child-kind.ts";
 import { childKinds } from "./child-kinds.ts";
 import { budgetOf, type JobContext, storedJob } from "./context.ts";

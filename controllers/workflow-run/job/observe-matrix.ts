@@ -3,12 +3,12 @@ import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { jobMatrixMachine } from "#machines/job-matrix/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
+import { instancesIn, remainingFormerInstances } from "#workflows/matrix/instances.ts";
 import { instancesOf } from "#workflows/matrix/matrix.ts";
 import { sizeLimitError, stepCount } from "#workflows/runs/run-size.ts";
+import { bytesOf, jobBytes, outputsFit, stepBytes } from "#workflows/runs/status-budget.ts";
 import { limitsOf, memberOf } from "#workflows/values/values.ts";
-import { bytesOf, jobBytes, outputsFit, stepBytes } from "../status/budget.ts";
 import { budgetOf, type JobContext, jobValuesOf } from "./context.ts";
-import { instancesIn, remainingFormerInstances } from "./instances.ts";
 import { needsObservers, observeIf, observeStartError, type StartError, whyLeftOut } from "./observe-start.ts";
 import { cancelFacts } from "./observe-stop.ts";
 

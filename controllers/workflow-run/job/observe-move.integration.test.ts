@@ -3,9 +3,9 @@ import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { observedStateOf } from "#test/support/large-workflows.ts";
 import { timestamp } from "#util/time.ts";
+import { workspaceNameOf } from "#workflows/children/workspace.ts";
+import { maxStatusBytes } from "#workflows/runs/status-budget.ts";
 import { advance } from "../run/advance.ts";
-import { maxStatusBytes } from "../status/budget.ts";
-import { workspaceNameOf } from "./workspace.ts";
 
 const archive = `save.1@sha256:${"0".repeat(64)}`;
 

@@ -6,12 +6,14 @@ import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
 import { parseTime } from "#util/time.ts";
 import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
+import { isComparison, isImplicitJob } from "#workflows/plan.ts";
+import { isSameSource, sourceOf, usedInstallations } from "#workflows/reuse/compare-job.ts";
+import { configMapKeys } from "#workflows/reuse/job-reads.ts";
 import { whyNotSelected } from "#workflows/reuse/selection.ts";
 import { followsReplacedJob, memberOf, progressOfNeeds, withReplacedAsFailed } from "#workflows/values/values.ts";
 import { holdsGroup, rejectionReason, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, type Jobs, jobValuesOf } from "./context.ts";
-import { isReusePending, whyNotCompared } from "./observe-reuse.ts";
 import { isSourcePending, sourceFailure, whyAlreadyFetched } from "./observe-source.ts";
 import { cancelFacts, continuedMarker } from "./observe-stop.ts";
 
@@ -130,4 +132,19 @@ export function whyLeftOut(context: JobContext): string | undefined {
     whyAlreadyFetched(context) ??
     whyNotCompared(context)
   );
+}
+
+/** A stopping run makes no plan, so its cleanup jobs must not wait for one. */
+function isReusePending({ reuse, runStop, plan, job, currentSource }: JobContext): boolean {
+  if (reuse === undefined || reuse.confirmed || runStop !== undefined) return false;
+  return isComparison(job) ? plan.source !== undefined && currentSource === undefined : !isImplicitJob(job);
+}
+
+/** Returns why the job that compares the sources has nothing to do. */
+function whyNotCompared({ plan, job, earlier, currentSource }: JobContext): string | undefined {
+  if (!isComparison(job) || plan.jobs.values().some((other) => configMapKeys(plan, other).length > 0)) return undefined;
+  if (earlier?.compiled && usedInstallations(earlier.compiled.run).length > 0) return undefined;
+
+  const before = earlier?.compiled && sourceOf(earlier.compiled);
+  return isSameSource(before, currentSource) ? "the source has not changed" : undefined;
 }

@@ -8,11 +8,12 @@ import type { Observers } from "#machines/lib/observe.ts";
 import { hasStepToStart, isActive, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
 import { checkStores, resolveArtifacts } from "#workflows/artifacts/artifacts.ts";
+import { workspaceNameOf } from "#workflows/children/workspace.ts";
 import { gateOf, isCacheSave, stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/runs/run-size.ts";
+import { bytesOf, stepBytes } from "#workflows/runs/status-budget.ts";
 import { checkSourceStore } from "#workflows/source/source.ts";
 import { observeRejection, observeTaken, type Requested } from "../children/observe.ts";
-import { bytesOf, stepBytes } from "../status/budget.ts";
 import { observeStopping, observeSuspension } from "../step/cleanup.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "../step/observe-end.ts";
 import { neverClaimed } from "../step/observe-script.ts";
@@ -38,7 +39,6 @@ import {
   whyFilesLost,
   whyLeftEarly,
   whyReplaced,
-  workspaceNameOf,
   workspaceOf,
 } from "./workspace.ts";
 

@@ -12,10 +12,10 @@ import { clip } from "#util/text.ts";
 import { parseTime } from "#util/time.ts";
 import { chainOf } from "#workflows/plan.ts";
 import { declaredAttemptMs } from "#workflows/runs/cleanup-time.ts";
+import { shortMessage } from "#workflows/runs/status-budget.ts";
 import { followsReplacedJob, memberOf, progressOfNeeds } from "#workflows/values/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateFlag, evaluateIf } from "../conditions.ts";
-import { shortMessage } from "../status/budget.ts";
 import { type JobContext, jobTimeoutMs, jobValuesOf, type RunStop } from "./context.ts";
 import { isSourcePending } from "./observe-source.ts";
 

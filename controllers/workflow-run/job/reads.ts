@@ -7,8 +7,8 @@ import { scriptsOf } from "#api/workflows/job-times.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { callOf, type JobPlan } from "#workflows/plan.ts";
 import { readsOfCall, readsOfSteps } from "#workflows/reuse/job-reads.ts";
+import { bytesOf } from "#workflows/runs/status-budget.ts";
 import { ifOwned } from "../run/context.ts";
-import { bytesOf } from "../status/budget.ts";
 import { budgetOf, type JobContext } from "./context.ts";
 
 /** @param otherBytes what the end of the job adds to the status besides the record */

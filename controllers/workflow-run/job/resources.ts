@@ -6,10 +6,11 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { amountOf, type Quantities } from "#api/kubernetes/quantity.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
 import { noStepEnded } from "#machines/work/derive.ts";
+import { workspaceNameOf } from "#workflows/children/workspace.ts";
 import { evaluateRequests } from "#workflows/compile/resources.ts";
 import { type BatchWork, chainOf } from "#workflows/plan.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
-import { getsOwnPod, ownWorkspace, workspaceNameOf } from "./workspace.ts";
+import { getsOwnPod, ownWorkspace } from "./workspace.ts";
 
 type ResourcesResult =
   | { readonly ok: true; readonly resources?: RunSpec["resources"] }

@@ -1,14 +1,13 @@
 /** Finds the Runtime, the container and the workspace of a job. */
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
-import { archiveToMove, pendingSave, savedArchive } from "#api/workspaces/save.ts";
+import { savedArchive, survivesPod } from "#api/workspaces/save.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { serviceCrash } from "#machines/persistent-workspace/status.ts";
 import { hasNamesLeft } from "#machines/step/status.ts";
-import { childWorkspaceName, keptFiles } from "#workflows/children/workspace.ts";
+import { keptFiles, workspaceNameOf } from "#workflows/children/workspace.ts";
 import { runtimeName } from "#workflows/compile/runtime-name.ts";
 import { type EvaluationResult, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { chainOf, type JobContainer } from "#workflows/plan.ts";
@@ -71,15 +70,6 @@ function writtenContainer(context: JobContext): JobContainer | undefined {
   return runtime.ok && image.ok ? { runtime: runtime.value, image: image.value } : undefined;
 }
 
-/** Returns the name of the workspace for a job's current attempt. */
-export function workspaceNameOf(
-  owner: WorkflowRun,
-  id: string,
-  { attempt = 1, collision = 0, opened }: JobFields,
-): string {
-  return childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
-}
-
 /** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
 function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
   const status = ifOwned(found)?.status;
@@ -99,15 +89,6 @@ export const notRestored = "the job's files could not be restored";
 export function isSuperseded(workspace: PersistentWorkspace, { savedFiles, attempt = 1 }: JobFields): boolean {
   if (savedFiles === undefined || savedArchive(workspace) !== savedFiles) return false;
   return Number(workspace.metadata.labels?.[labels.attempt] ?? 1) < attempt;
-}
-
-/** Whether the workspace is saved, or its terminating Pod may still save it. */
-export function survivesPod(workspace: PersistentWorkspace | undefined): boolean {
-  if (workspace === undefined) return false;
-  return (
-    archiveToMove(workspace) !== undefined ||
-    (workspace.status?.phase === "Lost" && pendingSave(workspace.status) !== undefined)
-  );
 }
 
 /** Whether the job has left its Pod, or is about to. */

@@ -3,14 +3,14 @@
 import type { JobOrigin } from "#api/kinds/workflow-reuse.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { newJob } from "#machines/job/machine.ts";
+import { newInstance } from "#workflows/matrix/instances.ts";
 import { instanceKey } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { instanceKeys, type RerunInstance } from "#workflows/retry/job-work.ts";
 import type { ReusePlan } from "#workflows/reuse/plan.ts";
+import { sendToJob, sendToMatrix } from "#workflows/runs/send-to-job.ts";
 import { memberOf } from "#workflows/values/values.ts";
 import type { Jobs } from "../job/context.ts";
-import { newInstance } from "../job/instances.ts";
-import { sendToJob, sendToMatrix } from "../job/send.ts";
 
 interface Adoption {
   readonly plan: WorkflowPlan;

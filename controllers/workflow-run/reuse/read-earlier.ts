@@ -3,12 +3,18 @@
 import { hasArchiveFinalizer } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import type { ControllerDeps } from "#controllers/informers.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { patchMetadata } from "#controllers/archive/protection.ts";
+import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { recordEvent } from "#controllers/status-events.ts";
 import { type ControllerRevision, namespaces } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { inSlices } from "#system/in-slices.ts";
+import { readRevision } from "#workflows/actions/changed-templates.ts";
 import { type CompiledRun, compilingRun, storedDefinition } from "#workflows/reuse/compiled-run.ts";
-import { readRevision } from "../actions/changed-templates.ts";
+import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
+import { inheritedMetadata } from "#workflows/reuse/inherited-metadata.ts";
+import { type Graph, type ObservedState, planIn } from "../run/context.ts";
 
 /** What a live read has found. Without `run`, the run exists neither in the cluster nor in the archive. */
 export interface EarlierRun {
@@ -67,4 +73,43 @@ async function find(
 
   const run = [record.workflowRun, ...record.calledRuns].find((member) => member.metadata.name === name);
   return run && { run, revision: record.snapshot };
+}
+
+/**
+ * Stores the labels and annotations that a run inherits, and returns the current object. This comes before the
+ * reconcile decides anything, because the first step may already receive a webhook's untrusted text.
+ */
+export async function inheritMetadata(
+  deps: ControllerDeps,
+  informers: Informers,
+  run: WorkflowRun,
+  earlier: WorkflowRun | undefined,
+): Promise<WorkflowRun> {
+  if (earlier === undefined || whyNotReusable(run, earlier) !== undefined) return run;
+
+  const change = inheritedMetadata(run, earlier);
+  return change === undefined ? run : patchMetadata(deps, informers, run, change);
+}
+
+/**
+ * Reads the reused run while a decision depends on it. If it cannot be read, the run waits as it does for its own
+ * definition. A stopping run needs neither a plan nor the archive.
+ */
+export async function withEarlierRun(
+  deps: ControllerDeps,
+  run: WorkflowRun,
+  graph: Graph,
+): Promise<Pick<ObservedState, "graph" | "earlier">> {
+  const { phase, reuse } = run.status ?? {};
+  const isDecided = reuse?.confirmed || hasEnded(phase) || phase === "Stopping";
+  if (run.spec.reuse === undefined || isDecided || planIn(graph) === undefined) return { graph };
+
+  try {
+    return { graph, earlier: await readEarlierRun(deps, run) };
+  } catch (error) {
+    // The error stays in the controller's log, because it can name the archive's database.
+    const message = `could not read WorkflowRun ${run.spec.reuse.name} from the cluster or the archive; no job starts until it can be read`;
+    recordEvent(deps.recorder, workflowRuns, run, { type: "Warning", reason: "ReusedRunUnavailable", message });
+    return { graph: { kind: "unavailable", error } };
+  }
 }

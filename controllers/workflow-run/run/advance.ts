@@ -17,10 +17,9 @@ import {
   workflowRunStatus,
 } from "#machines/workflow-run/machine.ts";
 import { finish, type Work } from "#util/work.ts";
+import { type AppliedActions, applyActions, recordActions } from "#workflows/actions/apply.ts";
 import { withCompareJob } from "#workflows/reuse/compare-job.ts";
-import { type AppliedActions, applyActions, recordActions } from "../actions/apply.ts";
-import { actionTarget } from "../actions/request.ts";
-import { retryWithCaller } from "../actions/retry.ts";
+import { actionTarget, retryWithCaller } from "../actions/target.ts";
 import { advanceJobs } from "../job/advance-jobs.ts";
 import { withFinishedFiles } from "../job/finished-files.ts";
 import { type ObservedState, planIn, type RunContext } from "./context.ts";
@@ -38,8 +37,7 @@ export function* advancing(observed: ObservedState, { now, hasPassed }: Reconcil
   const actions = applyActions(spec.snapshot, context.inbox.pending, actionTarget(context));
 
   // 2. Advance the steps, the jobs and the run. One status write may reopen a run or advance it, but not both.
-  const reopened = actions.isReopened ? unchanged(actions.snapshot) : retryWithCaller(context, actions.snapshot);
-  const run = reopened ?? (yield* advanceRun(context, actions.snapshot));
+  const run = actions.isReopened ? unchanged(actions.snapshot) : yield* reopenOrAdvance(context, actions.snapshot);
 
   // 3. Build the status. It holds the results of the actions, so that they are stored together with their effects.
   const snapshot = recordActions(run.snapshot, actions);
@@ -71,6 +69,11 @@ function forgetReportedActions({ inbox }: RunContext, snapshot: WorkflowRunSnaps
 
 const applySpec = (context: RunContext, snapshot: WorkflowRunSnapshot): SettledRun =>
   settleWith(workflowRunMachine, snapshot, specObservers, context);
+
+/** A finished child run reopens if its calling job is being retried. */
+function* reopenOrAdvance(context: RunContext, snapshot: WorkflowRunSnapshot): Work<SettledRun> {
+  return retryWithCaller(context, snapshot) ?? (yield* advanceRun(context, snapshot));
+}
 
 /** Works bottom-up: the jobs advance as far as they can before the run's statechart gets any other event. */
 function* advanceRun(context: RunContext, initial: WorkflowRunSnapshot): Work<SettledRun> {

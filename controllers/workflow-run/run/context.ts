@@ -7,6 +7,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Quantities } from "#api/kubernetes/quantity.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
+import type { EarlierWork } from "#workflows/actions/attempt.ts";
 import type { InputValue } from "#workflows/inputs/inputs.ts";
 import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
 import type { Definition } from "#workflows/reuse/compiled-run.ts";
@@ -52,21 +53,6 @@ export interface Inbox {
   readonly reported: readonly string[];
   /** Why the next action could not be bound to the run. It waits with all later actions, but the run continues. */
   readonly error?: unknown;
-}
-
-/**
- * The objects that another attempt of a run can continue, including the objects of the Workflows that it has called.
- */
-export interface EarlierWork {
-  readonly calledRuns?: readonly WorkflowRun[];
-  readonly batches?: readonly Batch[];
-  readonly jobWorkspaces?: readonly PersistentWorkspace[];
-  /** Includes the sessions in those workspaces. */
-  readonly workspaceRuns?: readonly Run[];
-  /** The Workflows and Actions that have changed since the run started. Another attempt does not get these changes. */
-  readonly changedTemplates?: readonly string[];
-  /** The later run that has reused this run. Another attempt would repeat its work. */
-  readonly continuation?: WorkflowRun | undefined;
 }
 
 /** Everything that the controller has read for one reconcile of a WorkflowRun. */

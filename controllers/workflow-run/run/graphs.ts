@@ -20,6 +20,7 @@ import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
 import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
 import { withCompareJob } from "#workflows/reuse/compare-job.ts";
 import { selectionErrors } from "#workflows/reuse/selection.ts";
+import { ownerOf } from "#workflows/runs/calls.ts";
 import { withSizeLimits } from "#workflows/runs/run-size.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import {
@@ -35,7 +36,6 @@ import { submittedFinder } from "#workflows/templates/submitted.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { runValues } from "#workflows/values/values.ts";
 import { type Graph, planIn } from "./context.ts";
-import { ownerOf } from "./family.ts";
 import { assignRunNumber } from "./run-number.ts";
 
 /** Finds and caches the graphs of WorkflowRuns. */

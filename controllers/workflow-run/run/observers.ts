@@ -10,6 +10,7 @@ import { formatErrors } from "#workflows/compile/field-error.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { withCompareJob } from "#workflows/reuse/compare-job.ts";
 import { writtenJobs } from "#workflows/reuse/selection.ts";
+import { isNeededBy, jobIn, ownerOf } from "#workflows/runs/calls.ts";
 import { storedSources } from "#workflows/source/source.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/values/outputs.ts";
 import { jobValues } from "#workflows/values/values.ts";
@@ -17,7 +18,6 @@ import { rejectionReason, whySuperseded } from "../concurrency/memberships.ts";
 import { observeReuse, reuseStart, runsOf } from "../reuse/observe.ts";
 import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
 import { hasTimedOut, timeoutOf } from "./deadline.ts";
-import { isNeededBy, jobIn, ownerOf } from "./family.ts";
 
 /** Reports the requests in the run's own object, which apply before its WorkflowActions. */
 export const specObservers: Observers<typeof workflowRunMachine, RunContext> = {

@@ -7,8 +7,8 @@ import { compiled, jobContextOf, owner } from "#test/model/situations/job-object
 import { job, namespace } from "#test/support/action-fixture.ts";
 import { artifactOf, forAllWithFixture } from "#test/support/fixture-property.ts";
 import { maxRunSteps } from "#workflows/runs/run-size.ts";
+import { bytesOf, freeBytes, outputsFit, statusBudget } from "#workflows/runs/status-budget.ts";
 import { advanceMatrixJob } from "../job/advance.ts";
-import { bytesOf, freeBytes, outputsFit, statusBudget } from "./budget.ts";
 import { planPages } from "./pages.ts";
 import { summarizeJobs, withArtifacts } from "./summary.ts";
 import { writeStatus } from "./write.ts";

@@ -3,12 +3,12 @@
 import { maxJobPages, maxListedJobs, type WorkflowRun, type WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { changesBetween, type JobStatuses } from "#api/workflows/job-changes.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { type JobPage, jobsAfter } from "#kube/job-details.ts";
+import { type JobPage, jobsAfter } from "#clients/job-details.ts";
 import { stableJson } from "#util/json.ts";
 import { planOf } from "#workflows/matrix/matrix.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/runs/run-size.ts";
-import { bytesOf, expectedBytes, jobBytes, maxStoredBytes, stepBytes } from "./budget.ts";
+import { bytesOf, expectedBytes, jobBytes, maxStoredBytes, stepBytes } from "#workflows/runs/status-budget.ts";
 
 /**
  * These limits are above the budget because of stored data. Before release 0.2.0, a status could exceed the budget by

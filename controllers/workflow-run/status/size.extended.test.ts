@@ -8,10 +8,10 @@ import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { type LargeWorkflow, largeWorkflows, observedStateOf, runtime } from "#test/support/large-workflows.ts";
 import { timestamp } from "#util/time.ts";
 import { compilingWorkflow } from "#workflows/compile/workflow.ts";
+import { maxStoredBytes } from "#workflows/runs/status-budget.ts";
 import { createWorkflowRunController } from "../index.ts";
 import { advancing } from "../run/advance.ts";
 import type { Found } from "../run/context.ts";
-import { maxStoredBytes } from "./budget.ts";
 
 const namespace = "default";
 

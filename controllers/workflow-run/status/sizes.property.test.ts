@@ -2,12 +2,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type JobStatus, maxListedJobs, type WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { type JobPage, jobsAfter, nextPage, withPages } from "#kube/job-details.ts";
+import { type JobPage, jobsAfter, nextPage, withPages } from "#clients/job-details.ts";
 import { compiled, owner } from "#test/model/situations/job-objects.ts";
 import { job } from "#test/support/action-fixture.ts";
 import { forAll, oneOf, rarely } from "#test/support/for-all.ts";
+import { bytesOf, expectedBytes, freeBytesForInputs, growthOf, statusBudget } from "#workflows/runs/status-budget.ts";
 import { planIn } from "../run/context.ts";
-import { bytesOf, expectedBytes, freeBytesForInputs, growthOf, statusBudget } from "./budget.ts";
 import { needsPages, planPages } from "./pages.ts";
 
 const KiB = 1024;

@@ -6,7 +6,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { runUidOf } from "#stores/location.ts";
 import { withoutUndefined } from "#util/json.ts";
 import { clip } from "#util/text.ts";
-import { bytesOf, shortMessage } from "./budget.ts";
+import { bytesOf, shortMessage } from "#workflows/runs/status-budget.ts";
 
 /** The number of instances that are listed because they failed, wait at a gate, or call a Workflow, respectively. */
 const maxExamples = 16;

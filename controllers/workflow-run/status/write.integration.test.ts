@@ -7,8 +7,8 @@ import { createSummaryClient } from "#kube/client.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { runtime } from "#test/support/large-workflows.ts";
 import { workflowErrors } from "#workflows/compile/workflow.ts";
+import { bytesOf, maxStoredBytes } from "#workflows/runs/status-budget.ts";
 import { createWorkflowRunController } from "../index.ts";
-import { bytesOf, maxStoredBytes } from "./budget.ts";
 import { writeStatus } from "./write.ts";
 
 const metadata = { name: "large", namespace: "default" };

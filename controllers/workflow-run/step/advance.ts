@@ -14,9 +14,9 @@ import {
 } from "#machines/step-action/machine.ts";
 import { restoreStepGate, stepGateMachine, stepGateStatus } from "#machines/step-gate/machine.ts";
 import type { ActionWork, GateWork } from "#workflows/plan.ts";
+import { bytesOf } from "#workflows/runs/status-budget.ts";
 import { budgetOf, type JobContext } from "../job/context.ts";
 import { ifOwned } from "../run/context.ts";
-import { bytesOf } from "../status/budget.ts";
 import { mustStop } from "./cleanup.ts";
 import { hasKind, innerScope, type StepContext, stepContext } from "./context.ts";
 import { stepActionObservers } from "./observe-action.ts";

@@ -1,21 +1,22 @@
 import { rulesVersionOf } from "#api/workflows/rules-version.ts";
+import { parseTime, timestamp } from "#util/time.ts";
 import { resolveArtifacts } from "#workflows/artifacts/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/children/run.ts";
+import { workspaceNameOf } from "#workflows/children/workspace.ts";
 import type { ContextValues } from "#workflows/expressions/evaluate.ts";
-import { chainOf, type StepPlan } from "#workflows/plan.ts";
+import { chainOf, type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { installOf } from "#workflows/source/install.ts";
 import { sourceInputs } from "#workflows/source/source.ts";
 import { literalValues } from "#workflows/values/literal-values.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import { untrustedText } from "#workflows/webhooks/untrusted-text.ts";
 import { jobValuesOf } from "../job/context.ts";
 import { stepResources } from "../job/resources.ts";
 import { protectsTmp } from "../job/tmp.ts";
-import { containerOf, getsOwnPod, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";
+import { containerOf, getsOwnPod, runtimeNameOf } from "../job/workspace.ts";
 import { inputSources } from "../run/input-sources.ts";
 import type { StepContext } from "./context.ts";
-import { handoffSecondsOf } from "./handoff.ts";
-import { queueTimeOf } from "./queue-time.ts";
 import { stepRunners } from "./runners.ts";
 import { outerValues, ownValues, stepEnv } from "./scope.ts";
 
@@ -111,4 +112,48 @@ export function buildRun(context: StepContext): ChildRunResult {
     artifactInputs: listed,
     install: installOf(context.plan, job),
   });
+}
+
+/** Long enough for another controller to take over. A suspended run leaves its capacity unused for this long. */
+const untilNextStepSeconds = 30;
+
+/** Only long enough for a running controller to skip the gate, because the capacity stays unused if the gate waits. */
+const untilPossibleGateSeconds = 3;
+
+/**
+ * Decides how long the scheduler keeps a job's capacity after a step. The end of the job releases the capacity at
+ * once.
+ */
+function handoffSecondsOf({ job, step, action }: StepContext): number {
+  const restOfAction = action?.step.work.plan.steps.slice(step.index + 1) ?? [];
+  const later = [...restOfAction, ...stepsOf(job).slice((action?.step ?? step).index + 1)];
+  const [next] = later;
+  if (next === undefined) return 0;
+
+  // A failure skips the gate, and the job then continues with its cleanup steps.
+  const hasCleanup = later.some((each) => each.if?.asksStatus);
+  if (next.work.kind === "gate" && next.if === undefined && !hasCleanup) return 0;
+
+  const gateOrCertainStep = later.find((each) => each.work.kind === "gate" || each.if === undefined);
+  return gateOrCertainStep?.work.kind === "gate" ? untilPossibleGateSeconds : untilNextStepSeconds;
+}
+
+/**
+ * Keeps the order of jobs that start together. Their Runs are created concurrently, and creation times are whole
+ * seconds. Without this order, a long job at the top of a matrix could start last, and delay the whole run.
+ *
+ * Returns the job's start time, plus a millisecond for each job and matrix instance that precedes it.
+ */
+function queueTimeOf({ plan, jobs, job, instance, jobStatus }: StepContext): string | undefined {
+  const start = parseTime(jobStatus.startTime);
+  if (start === undefined) return undefined;
+
+  let position = instance?.index ?? 0;
+  for (const id of plan.order) {
+    if (id === (instance?.job ?? job.id)) break;
+
+    position += memberOf(jobs, id)?.instances ?? 1;
+  }
+
+  return timestamp(start + position);
 }

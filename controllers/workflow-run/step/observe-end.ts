@@ -2,9 +2,9 @@ import type { StepsFinished } from "#machines/work/chain.ts";
 import type { StoppingParent } from "#machines/work/cleanup.ts";
 import { isActive, sumOfSteps } from "#machines/work/derive.ts";
 import type { Template } from "#workflows/expressions/compile.ts";
+import { outputsFit, outputsTooLarge } from "#workflows/runs/status-budget.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/values/outputs.ts";
 import { budgetOf, type JobContext } from "../job/context.ts";
-import { outputsFit, outputsTooLarge } from "../status/budget.ts";
 import { type ExpressionScope, outerValues } from "./scope.ts";
 
 /** A job or an Action, as a sequence of steps. */

@@ -1,8 +1,8 @@
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { type StepPlan, stepsOf } from "#workflows/plan.ts";
+import { bytesOf } from "#workflows/runs/status-budget.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
 import { budgetOf, type JobContext } from "../job/context.ts";
-import { bytesOf } from "../status/budget.ts";
 
 /**
  * Adds the titles of the steps that have no name, if the status has space for them. Clients then need no definition to

@@ -1,5 +1,5 @@
 import { prefixOf } from "#api/artifacts/store-location.ts";
-import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
+import type { ArtifactStoreSpec } from "#api/kinds/runtime-artifact-store.ts";
 import { annotations } from "#api/labels.ts";
 import { podPaths, podVolumes } from "#api/runtimes/pod-layout.ts";
 import { stableJson } from "#util/json.ts";

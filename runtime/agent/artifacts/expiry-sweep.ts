@@ -3,7 +3,7 @@ import { type ArtifactLifetime, callerOf, lifetimeOf } from "#api/artifacts/expi
 import type { Run } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { maxCallers } from "#kube/artifact-owner.ts";
+import { maxCallers } from "#clients/artifact-owner.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { ArtifactClaims } from "#stores/artifact-claims.ts";
 import type { StoredRun } from "#stores/port.ts";

@@ -1,7 +1,7 @@
 import { describeLoss, lifetimeOf, stateOfStamp } from "#api/artifacts/expiry.ts";
 import type { JobFiles } from "#api/batches/results-api.ts";
-import { withArchive } from "#kube/archive-client.ts";
-import { readTopLevelRun } from "#kube/artifact-owner.ts";
+import { withArchive } from "#clients/archive-client.ts";
+import { readTopLevelRun } from "#clients/artifact-owner.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";
 import { ArtifactInvalidError, StoreUnavailableError } from "#stores/port.ts";

@@ -1,4 +1,4 @@
-import type { RunInstall } from "#api/kinds/run.ts";
+import type { RunInstall } from "#api/kinds/run-inputs.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import type { ProgramEnvironment } from "#runtime/references/environment.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";

@@ -1,7 +1,7 @@
 /** Reads and copies the unmodified files of a project. */
 import { posix } from "node:path";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { RunArtifactInput } from "#api/kinds/run.ts";
+import type { RunArtifactInput } from "#api/kinds/run-inputs.ts";
 import type { Files } from "#files/port.ts";
 import type { FoundEntry } from "#files/trees.ts";
 import { download } from "#runtime/artifacts/download.ts";

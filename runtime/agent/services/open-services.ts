@@ -2,7 +2,7 @@ import { keepEndpointPublished } from "#agent-link/agent-lease.ts";
 import { callerKeys } from "#agent-link/caller-keys.ts";
 import type { JobFiles } from "#api/batches/results-api.ts";
 import type { RunEndpoint } from "#api/kinds/run.ts";
-import { loadReplicaPage } from "#kube/past-replicas.ts";
+import { loadReplicaPage } from "#clients/past-replicas.ts";
 import { artifactRoute } from "../artifacts/artifact-route.ts";
 import { requireAvailableFiles } from "../artifacts/job-files.ts";
 import type { AgentDeps } from "../deps.ts";

@@ -6,7 +6,7 @@ import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { batches, runtimes } from "#api/resources.ts";
-import { withArchive } from "#kube/archive-client.ts";
+import { withArchive } from "#clients/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { failure, isForbidden, StatusError } from "#kube/transport.ts";
 import type { ClientDeps } from "#sdk/client-deps.ts";

@@ -2,7 +2,7 @@ import { archivedResource } from "#api/archive/api.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { withArchive } from "#kube/archive-client.ts";
+import { withArchive } from "#clients/archive-client.ts";
 import type { ResourceClient, ResourceType } from "#kube/resource.ts";
 import { TransportError } from "#kube/transport.ts";
 import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";

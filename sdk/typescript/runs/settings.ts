@@ -1,5 +1,6 @@
 /** The variables and resources of a program, which tasks, sessions, functions and Batches accept in the same form. */
-import type { EnvVar, RunSpec } from "#api/kinds/run.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 
 type Resources = NonNullable<RunSpec["resources"]>;
 

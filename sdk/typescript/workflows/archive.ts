@@ -1,6 +1,6 @@
 import { type ArchiveFilters, archivedWorkflowRuns, archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRunInfo } from "#api/gateway/workflows.ts";
-import { listArchived } from "#kube/archive-client.ts";
+import { listArchived } from "#clients/archive-client.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { type ListOptions, labelSelectorOf, rejectUnknownOptions } from "#sdk/options.ts";
 import { workflowRunInfoOf } from "./info.ts";

@@ -6,7 +6,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { waitForArchival, withArchive } from "#kube/archive-client.ts";
+import { waitForArchival, withArchive } from "#clients/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";

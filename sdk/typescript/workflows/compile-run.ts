@@ -3,7 +3,7 @@
 import { isFromArchive } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { actions, workflows } from "#api/resources.ts";
-import { readArchivedFamily } from "#kube/archive-client.ts";
+import { readArchivedFamily } from "#clients/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { ClientContext } from "#sdk/context.ts";

@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { readArchivedFamily } from "#kube/archive-client.ts";
+import { readArchivedFamily } from "#clients/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";

@@ -4,7 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { describeLostLog } from "#api/workflows/reuse.ts";
-import { withArchive } from "#kube/archive-client.ts";
+import { withArchive } from "#clients/archive-client.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import type { LogOptions, OutputItem } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";

@@ -1,6 +1,6 @@
 import { isFromArchive } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { readArchivedFamily } from "#kube/archive-client.ts";
+import { readArchivedFamily } from "#clients/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";

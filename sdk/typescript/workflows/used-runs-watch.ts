@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { adoptedCalls } from "#api/workflows/reuse.ts";
-import { readArchivedFamily } from "#kube/archive-client.ts";
+import { readArchivedFamily } from "#clients/archive-client.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { LabelSelector } from "#api/kinds/run.ts";
+import type { LabelSelector } from "#api/kinds/run-affinity.ts";
 import { selects } from "#apiserver/selectors/label-selector.ts";
 import { compileSelector, pairOf } from "#controllers/scheduler/label-selector.ts";
 import { defineTarget } from "../target.ts";

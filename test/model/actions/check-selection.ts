@@ -1,8 +1,8 @@
 /** A Retry of one matrix instance in a run with `spec.onlyJobs` (docs/concepts/failures.md#continue-with-fixed-code). */
 import { expect } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { applyActions } from "#controllers/workflow-run/actions/apply.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
+import { applyActions } from "#workflows/actions/apply.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 
 const plain = { "runs-on": "bash", steps: [{ run: "true" }] };

@@ -3,10 +3,10 @@ import { expect } from "vitest";
 import { archiveFinalizer } from "#api/archive/state.ts";
 import { type WorkflowAction, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { targetObservers } from "#controllers/workflow-action/observe-target.ts";
-import { findRejection, isTarget, needsArchive } from "#controllers/workflow-action/rejection.ts";
+import { isTarget, needsArchive, targetObservers } from "#controllers/workflow-action/observe-target.ts";
 import { archiveObservers } from "#controllers/workflow-restore/observe-archive.ts";
 import { timestamp } from "#util/time.ts";
+import { findRejection } from "#workflows/actions/rejection.ts";
 
 const now = Date.UTC(2030, 0, 1);
 const runWith = (uid: string, more: object = {}): WorkflowRun => ({ metadata: { name: "ci", uid, ...more }, spec: {} });

@@ -1,9 +1,9 @@
 /** Sends the actions of an unfinished run through the real observers, guards and effects, and compares with the oracle. */
 import { expect } from "vitest";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { applyActions, inOrder, recordActions } from "#controllers/workflow-run/actions/apply.ts";
 import { restoreWorkflowRun, workflowRunStatus } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
+import { applyActions, inOrder, recordActions } from "#workflows/actions/apply.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { type ExpectedRun, expectedRun, nameOf } from "../oracles/unfinished-run.ts";
 import { now, type WaitingRun } from "./waiting-runs.ts";

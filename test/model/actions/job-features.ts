@@ -9,10 +9,10 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { jobWorkspaceName } from "#api/names.ts";
-import { applyActions } from "#controllers/workflow-run/actions/apply.ts";
-import type { ActionTarget } from "#controllers/workflow-run/actions/request.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
+import { applyActions } from "#workflows/actions/apply.ts";
+import type { ActionTarget } from "#workflows/actions/request.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { artifact } from "../samples/samples.ts";
 

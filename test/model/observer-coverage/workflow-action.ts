@@ -1,6 +1,6 @@
 import type { Boundary, MeasuredLifecycle } from "./lifecycle.ts";
 
-const actions = "controllers/workflow-run/actions";
+const actions = "workflows/actions";
 
 const all = (selectors: readonly string[], boundary: Boundary) =>
   Object.fromEntries(selectors.map((selector) => [selector, boundary]));
@@ -16,7 +16,9 @@ export const workflowAction: MeasuredLifecycle = {
     `${actions}/apply.ts`,
     `${actions}/request.ts#planRequest`,
     `${actions}/retry.ts`,
-    "controllers/workflow-action/rejection.ts",
+    `${actions}/rejection.ts`,
+    "controllers/workflow-action/observe-target.ts",
+    "controllers/workflow-run/actions/target.ts#retryWithCaller",
   ],
   boundaries: {
     "machines/rerun/": {
@@ -36,10 +38,19 @@ export const workflowAction: MeasuredLifecycle = {
       reason: "Expression values and matrices belong to the lifecycle of a job.",
       tests: ["test/model/situations/job.test.ts", "test/model/situations/job-matrix.test.ts", "test/workflows"],
     }),
-    ...all(["controllers/workflow-run/job/", "controllers/workflow-run/run/"], {
-      reason: "These helpers belong to the observers of jobs and runs.",
-      tests: ["test/model/situations/job.test.ts", "test/model/situations/workflow-run.test.ts"],
-    }),
+    ...all(
+      [
+        "controllers/workflow-run/run/",
+        "workflows/runs/calls.ts",
+        "workflows/runs/send-to-job.ts",
+        "workflows/children/workspace.ts#workspaceNameOf",
+        "api/workspaces/save.ts#survivesPod",
+      ],
+      {
+        reason: "These helpers belong to the observers of jobs and runs.",
+        tests: ["test/model/situations/job.test.ts", "test/model/situations/workflow-run.test.ts"],
+      },
+    ),
     "api/workflows/reuse-command.ts#reuseCommand": {
       reason: "krt and the console print the same command, and its flags decide nothing about an action.",
       tests: ["test/integration/krt-reuse.test.ts"],
@@ -61,7 +72,7 @@ export const workflowAction: MeasuredLifecycle = {
     [`${actions}/describe-attempt.ts`]: {
       'reruns: forecasts.get(job) ?? "runs"': "Every reopened job is in the plan, and therefore has a forecast.",
     },
-    "controllers/workflow-action/rejection.ts": {
+    [`${actions}/rejection.ts`]: {
       'findRejection: [true] if (value !== "Failed") return undefined;':
         "Every event that has an observer leads to Failed.",
     },
@@ -75,8 +86,10 @@ export const workflowAction: MeasuredLifecycle = {
     [`${actions}/reopen.ts`]: {
       "reopenMatrix: instance === undefined ? []": "A matrix and its instances are stored in the same status update.",
     },
-    [`${actions}/retry.ts`]: {
+    "controllers/workflow-run/actions/target.ts": {
       "retryWithCaller: run.status?.jobs ?? {}": "A Retry continues only a child run that has jobs.",
+    },
+    [`${actions}/retry.ts`]: {
       'acceptedRetry: [true] if (!result?.ok) throw new Error("the workflow-act…techart accepted a Retry that cannot be planned");':
         isPlanned,
     },
@@ -87,7 +100,7 @@ export const workflowAction: MeasuredLifecycle = {
         hasValidInputs,
     },
     [`${actions}/skip.ts`]: { "acceptedSkip: [true] if (skipResult === undefined)": isPlanned },
-    "controllers/workflow-run/status/budget.ts": {
+    "workflows/runs/status-budget.ts": {
       'bytesOf: JSON.stringify(value) ?? ""': "An action measures only objects, and never undefined.",
     },
     "workflows/artifacts/artifact-uses.ts": {

@@ -4,7 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { withPages } from "#kube/job-details.ts";
+import { withPages } from "#clients/job-details.ts";
 import { job, step } from "../arrangements/workflow-fixture.ts";
 import { archiveOf } from "../samples/samples.ts";
 import { booleans, namesOf, testCombinations } from "./job-combinations.ts";

@@ -9,7 +9,6 @@ import type { JobStatus, StepStatus, WorkflowRunSpec, WorkflowRunStatus } from "
 import { contextOf, matrixStopOf, newAccumulator } from "#controllers/workflow-run/job/advance-jobs.ts";
 import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
-import { freeBytes } from "#controllers/workflow-run/status/budget.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { observedStateOf, runtime } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
@@ -19,6 +18,7 @@ import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import type { InputValue } from "#workflows/inputs/inputs.ts";
 import { planOf } from "#workflows/matrix/matrix.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
+import { freeBytes } from "#workflows/runs/status-budget.ts";
 import { calledWorkflows } from "../arrangements/shared-scenarios.ts";
 import { job, step } from "../arrangements/workflow-fixture.ts";
 

@@ -2,8 +2,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
 import { runUidOf } from "#stores/location.ts";
+import { workspaceNameOf } from "#workflows/children/workspace.ts";
 import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
 import {

@@ -1,6 +1,6 @@
 /** Looks up the artifacts that a step can download, at the time when the step starts. */
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { RunArtifactInput } from "#api/kinds/run.ts";
+import type { RunArtifactInput } from "#api/kinds/run-inputs.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { type ArtifactQuery, mayMatch } from "../../artifacts/artifact-uses.ts";
 import { type StoreOwner, whyUnreadable } from "../../artifacts/artifacts.ts";

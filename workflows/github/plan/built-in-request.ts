@@ -1,6 +1,6 @@
 /** Builds the step runner's request for a built-in action or a service in a kruntimes workflow. */
 
-import type { EnvVar } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import { isObject } from "#util/json.ts";
 import type { Expression, Template } from "../../expressions/compile.ts";
 import { type ContextValues, evaluateExpression } from "../../expressions/evaluate.ts";

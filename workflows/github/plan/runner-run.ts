@@ -1,4 +1,4 @@
-import type { EnvVar, RunArtifactInput } from "#api/kinds/run.ts";
+import type { EnvVar, RunArtifactInput } from "#api/kinds/run-inputs.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import type { StepRunSpec } from "../../children/run.ts";
 import type { AvailableArtifact } from "../../step-runner/protocol.ts";

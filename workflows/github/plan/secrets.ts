@@ -2,7 +2,7 @@
 import type { Expr } from "@actions/expressions";
 import { IndexAccess } from "@actions/expressions/ast";
 import type { GithubCaller } from "#api/kinds/github.ts";
-import type { EnvVar } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { secretNamedBy } from "../../expressions/secrets.ts";
 import { childrenOf, constantPath } from "../../expressions/usage.ts";

@@ -3,7 +3,7 @@
  * a file cannot widen their access.
  */
 import type { PodService } from "#api/kinds/persistent-workspace.ts";
-import type { EnvVar } from "#api/kinds/run.ts";
+import type { EnvVar } from "#api/kinds/run-inputs.ts";
 import { requestedUser } from "#api/workspaces/service-users.ts";
 import type { StepRequest } from "../../step-runner/protocol.ts";
 import { emptyJobState } from "../runner/job-state.ts";

@@ -1,5 +1,5 @@
 /** Selects the values of `install.env` that a project's own scripts get in a job. This module is pure. */
-import type { RunInstall } from "#api/kinds/run.ts";
+import type { RunInstall } from "#api/kinds/run-inputs.ts";
 
 const toolVariable = /^(p?npm|yarn|bun|corepack|node)_/i;
 const credentialName = /auth(?!or)|token|password/i;

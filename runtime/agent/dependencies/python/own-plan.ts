@@ -1,5 +1,5 @@
 /** Describes the project's own packages, so that the agent need not read the source again. This module is pure. */
-import type { RunInstall } from "#api/kinds/run.ts";
+import type { RunInstall } from "#api/kinds/run-inputs.ts";
 import { propertiesOf } from "#util/json.ts";
 import { at } from "../documents.ts";
 import type { Project } from "../project.ts";

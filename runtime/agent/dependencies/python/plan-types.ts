@@ -1,4 +1,4 @@
-import type { RunInstall } from "#api/kinds/run.ts";
+import type { RunInstall } from "#api/kinds/run-inputs.ts";
 import type { Project } from "../project.ts";
 import type { InstallerFiles } from "../source.ts";
 
