@@ -1,5 +1,5 @@
 import { tlsLink } from "#agent-link/links.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { readOptionalCa } from "#process/certificate-files.ts";
 import { single } from "#process/metrics.ts";

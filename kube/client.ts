@@ -1,52 +1,10 @@
 import type { KubeList, KubeObject, New, WatchEvent } from "#api/meta.ts";
-import { workflowRuns } from "#api/resources.ts";
-import { withJobDetails } from "#clients/job-details.ts";
-import { apiVersionOf, controllerRevisions } from "#kube/builtin.ts";
+import { apiVersionOf } from "#kube/builtin.ts";
 import type { Client, ListOptions, ResourceClient, ResourceType } from "#kube/resource.ts";
 import { pathOf } from "#kube/resource.ts";
-import { userWatchSeconds, watchSilenceMs } from "#kube/silence.ts";
+import { watchSilenceMs } from "#kube/silence.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
 import { withoutUndefined } from "#util/json.ts";
-
-/**
- * Creates a typed client for all kinds over a transport. Clients are cheap, so you can create one for each transport
- * that you wrap.
- */
-export function createClient(transport: Transport): Client {
-  return loadingClient(transport);
-}
-
-/**
- * Creates a client for krt or the SDK. A user may lack the permission to read the pages of a large WorkflowRun, and
- * such a run must not break the user's lists and watches. Watches that the caller renews are kept short, so that a dead
- * connection is detected soon.
- */
-export function createUserClient(transport: Transport, onWarning: (text: string) => void = () => {}): Client {
-  const client = loadingClient(transport, onWarning);
-  return { transport, of: (resource) => withShortWatches(client.of(resource)) };
-}
-
-function withShortWatches<T extends KubeObject>(client: ResourceClient<T>): ResourceClient<T> {
-  return {
-    ...client,
-    watch({ timeoutSeconds, ...options } = {}) {
-      return client.watch({ ...options, timeoutSeconds: timeoutSeconds && Math.min(timeoutSeconds, userWatchSeconds) });
-    },
-  };
-}
-
-function loadingClient(transport: Transport, onSummary?: (warning: string) => void): Client {
-  const stored = createSummaryClient(transport);
-  return {
-    transport,
-    of<T extends KubeObject>(resource: ResourceType<T>) {
-      if (resource.plural !== workflowRuns.plural || resource.group !== workflowRuns.group) return stored.of(resource);
-
-      const complete = withJobDetails(stored.of(workflowRuns), stored.of(controllerRevisions), onSummary);
-      return complete as unknown as ResourceClient<T>;
-    },
-  };
-}
 
 /** Creates a client that returns large WorkflowRuns as they are stored, with only a summary of their jobs. */
 export function createSummaryClient(transport: Transport): Client {

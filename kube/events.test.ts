@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { createClient } from "#clients/client.ts";
 import { type Event, events } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import { createClient } from "#clients/client.ts";
 import { type ConfigMap, configMaps } from "#kube/builtin.ts";
-import { createClient, listAll } from "#kube/client.ts";
+import { listAll } from "#kube/client.ts";
 import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import { limitTransport } from "#kube/limit-transport.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";

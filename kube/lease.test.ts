@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { createClient } from "#clients/client.ts";
 import { type Lease, leases } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { createLeaseElection, type Leadership, type LeaseOptions } from "#kube/lease.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";

@@ -1,6 +1,6 @@
 import { type New, objectKey } from "#api/meta.ts";
 import { type Lease, leases } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
+import { createSummaryClient } from "#kube/client.ts";
 import { limitTransport } from "#kube/limit-transport.ts";
 import type { Client, KubeDeps, ResourceClient } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
@@ -70,7 +70,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
 
   // A call that hangs must leave time for another one.
   const transport = limitTransport(options.client.transport, { timeoutMs: renewDeadlineMs / 2 });
-  const api: ResourceClient<Lease> = createClient(transport).of(leases);
+  const api: ResourceClient<Lease> = createSummaryClient(transport).of(leases);
 
   /** The Lease as last seen, and when it was last seen to have changed. */
   let observed: { lease: Lease; at: number } | undefined;
@@ -238,7 +238,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
       const held = () => !lost.signal.aborted && clock.monotonic() < until();
       const transport = limitTransport(options.client.transport, { signal: lost.signal, permitted: held });
       try {
-        await lead({ signal: endLeadership.signal, held, client: createClient(transport) });
+        await lead({ signal: endLeadership.signal, held, client: createSummaryClient(transport) });
       } finally {
         const wasLost = lost.signal.aborted;
         if (wasLost) logger.error("leadership lost", { lease: title, identity, error: lost.signal.reason });

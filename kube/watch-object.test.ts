@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WatchEvent } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { aRun } from "#cli/testing/objects.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { failure, StatusError, type Transport, TransportError } from "#kube/transport.ts";
 import { eventually } from "#system/testing/eventually.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";

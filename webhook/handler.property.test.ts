@@ -1,7 +1,7 @@
 /** For any request and any API server response, access to a workspace requires an explicit allow. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
+import { createClient } from "#clients/client.ts";
 import { controllerReference } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";

@@ -1,4 +1,4 @@
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { serveBuffering } from "#process/buffering-server.ts";
 import type { CertificateUse } from "#process/certificate-expiry.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import type { Transport } from "#kube/transport.ts";
 import type { ClusterContext } from "./context.ts";
 import { readStepSettings } from "./exec-step.ts";

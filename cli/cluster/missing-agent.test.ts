@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { causes } from "#api/status/causes.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
 import { readWorkflowLog } from "#sdk/workflows/log.ts";
 import type { Clock } from "#system/ports.ts";

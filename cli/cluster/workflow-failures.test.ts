@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { expect, test } from "vitest";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { LogItem } from "#api/logs/api.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { noneUsed } from "#sdk/workflows/used-runs.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";

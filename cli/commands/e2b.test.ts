@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { decodeE2bKey } from "#api/gateway/e2b.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { propertiesOf } from "#util/json.ts";

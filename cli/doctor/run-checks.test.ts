@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { kinds } from "#api/crd/kinds.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { type ApiRequest, StatusError, type Transport } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";

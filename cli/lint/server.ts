@@ -2,7 +2,7 @@ import type { FieldError } from "#api/kubernetes/field-error.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { type AdmissionRule, createApiServer } from "#apiserver/index.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
 import { admissionWarnings, localAdmission } from "#local/admission.ts";

@@ -4,7 +4,7 @@ import type { LogRecord } from "#api/logs/record.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";

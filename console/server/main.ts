@@ -1,4 +1,4 @@
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { UsageError } from "#process/flags.ts";
 import { single } from "#process/metrics.ts";

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";

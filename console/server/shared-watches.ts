@@ -1,5 +1,6 @@
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { createClient, createSummaryClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
+import { createSummaryClient } from "#kube/client.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Client } from "#kube/resource.ts";
 import type { StatusError } from "#kube/transport.ts";

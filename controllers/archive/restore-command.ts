@@ -1,7 +1,7 @@
 import { archiveFromEnv } from "#archive/from-env.ts";
 import type { Archive } from "#archive/port.ts";
+import { createClient } from "#clients/client.ts";
 import { namespaces } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";

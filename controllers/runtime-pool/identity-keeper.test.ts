@@ -2,6 +2,7 @@ import { afterEach, expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
+import { createClient } from "#clients/client.ts";
 import {
   clusterRoles,
   type NetworkPolicyPeer,
@@ -10,7 +11,6 @@ import {
   roleBindings,
   serviceAccounts,
 } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";

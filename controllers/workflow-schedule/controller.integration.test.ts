@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { createClient } from "#clients/client.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
-import { createClient } from "#kube/client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { propertiesOf } from "#util/json.ts";

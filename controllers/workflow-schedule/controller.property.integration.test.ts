@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { createClient } from "#clients/client.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
-import { createClient } from "#kube/client.ts";
 import { job, namespace } from "#test/support/action-fixture.ts";
 import { apiErrors, failing, forAllWithFixture } from "#test/support/fixture-property.ts";
 import { createWorkflowSchedule } from "./controller.ts";

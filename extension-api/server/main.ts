@@ -2,7 +2,7 @@ import { tlsLink } from "#agent-link/links.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
 import { archiveFromEnv } from "#archive/from-env.ts";
 import { withArchive } from "#clients/archive-client.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import type { CertificateUse } from "#process/certificate-expiry.ts";
 import { single } from "#process/metrics.ts";

@@ -4,7 +4,7 @@ import { get } from "node:https";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { logPath } from "#api/logs/api.ts";
 import { encodeRecord } from "#api/logs/record.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { silentLogger } from "#system/silent-logger.ts";

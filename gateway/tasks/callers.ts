@@ -1,4 +1,4 @@
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { type CachedClient, ClientCache } from "#kube/client-cache.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Transport } from "#kube/transport.ts";

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { followKeyPair, readKeyPair } from "#process/certificate-files.ts";
 import { deploymentAccess } from "#process/deployment-access.ts";

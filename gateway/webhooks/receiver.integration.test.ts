@@ -1,6 +1,6 @@
 import { EventEmitter, once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";

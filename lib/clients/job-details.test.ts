@@ -4,10 +4,10 @@ import { changesBetween, pageName } from "#api/workflows/job-changes.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
-import { createClient, createUserClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
+import { createClient, createUserClient } from "./client.ts";
 
 const namespace = "default";
 const metadata = { name: "large", namespace };

@@ -1,4 +1,4 @@
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { createRecorder } from "#kube/events.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { createLeaseElection } from "#kube/lease.ts";

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import { type ApiServer, createApiServer } from "#apiserver/index.ts";
+import { createClient } from "#clients/client.ts";
 import { configMaps, type Pod, pods, secrets } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { createClient } from "#clients/client.ts";
 import { namespaces, type Pod, pods } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";

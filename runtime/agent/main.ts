@@ -1,10 +1,10 @@
 import { dirname } from "node:path";
 import { podPaths } from "#api/runtimes/pod-layout.ts";
+import { createClient } from "#clients/client.ts";
 import { chooseDisk } from "#files/direct-disk.ts";
 import { inotifyWatcher } from "#files/inotify-watcher.ts";
 import { openSystemFiles, SystemFiles } from "#files/system-files.ts";
 import { systemTrees } from "#files/system-trees.ts";
-import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { apiAccess } from "#process/api-access.ts";
 import type { EarlyPort } from "#process/early-port.ts";

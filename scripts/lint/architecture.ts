@@ -19,7 +19,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   kube: ["api", "machines", "system"],
   clients: ["api", "system", "kube"],
   tls: ["api", "system", "kube"],
-  process: ["api", "machines", "system", "kube", "tls"],
+  process: ["api", "machines", "system", "kube", "clients", "tls"],
   "agent-link": ["api", "system", "kube", "process", "tls"],
   serving: ["api", "agent-link", "system", "kube", "process", "tls"],
   files: ["api", "system", "kube", "process", "tls"],

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { type ApiRequest, TransportError } from "#kube/transport.ts";
 import { systemClock as clock } from "#system/clock.ts";

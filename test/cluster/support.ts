@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { text } from "node:stream/consumers";
 import { inject } from "vitest";
 import type { KubeObject, New } from "#api/meta.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import type { Client, ObjectRef, ResourceType } from "#kube/resource.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { referenceReviewsPath } from "#api/archive/references.ts";
+import { createClient } from "#clients/client.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
-import { createClient } from "#kube/client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { systemMachine } from "#cli/system/machine.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";

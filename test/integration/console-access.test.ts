@@ -4,10 +4,10 @@ import { createConnection } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { runs } from "#api/resources.ts";
+import { createClient } from "#clients/client.ts";
 import { intentHeader, loginExpiredCode } from "#console/protocol.ts";
 import { sessionMs } from "#console/server/login.ts";
 import type { Console } from "#console/server/server.ts";
-import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";
 import {

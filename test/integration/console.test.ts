@@ -3,9 +3,9 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { Capture } from "#cli/testing/capture.ts";
+import { createClient } from "#clients/client.ts";
 import { type SingleUserConsole, serveSingleUserConsole } from "#console/server/single-user-console.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import {
   certificate,

@@ -11,7 +11,7 @@ import { runs, runtimes } from "#api/resources.ts";
 import { serveMcpHttp } from "#cli/mcp/http.ts";
 import { maxImageBytes } from "#cli/mcp/read-file.ts";
 import { idleTimeoutSeconds, Sandbox } from "#cli/mcp/sandbox.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import { sessionClient } from "#sdk/sessions/client.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";

@@ -9,7 +9,7 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { runCommand } from "#cli/main.ts";
 import { fakeEnvironment, fakeFiles } from "#cli/testing/fake-environment.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { decodeMessage, encodeMessage, type ServerMessage, sessionPath, sessionProtocol } from "#api/sessions/api.ts";
 import { systemMachine } from "#cli/system/machine.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { cancelRun } from "#sdk/runs/runs.ts";

@@ -6,7 +6,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { LogUsage } from "#runtime/agent/logs/log-usage.ts";
 import { runSweeper } from "#runtime/agent/storage/sweeper.ts";

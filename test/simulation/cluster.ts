@@ -12,7 +12,7 @@ import {
   type Storage,
   type UserInfo,
 } from "#apiserver/index.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { localAdmission } from "#local/admission.ts";

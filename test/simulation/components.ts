@@ -1,7 +1,7 @@
+import { createClient } from "#clients/client.ts";
 import { type ControllerSettings, type Controllers, createControllers } from "#controllers/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";
 import { defaultPlugins } from "#controllers/scheduler/plugins.ts";
-import { createClient } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";
 import { createNode } from "#local/node/node.ts";
 import { PodLogs } from "#local/node/pod-logs.ts";

@@ -1,6 +1,6 @@
 import type { KubeObject } from "#api/meta.ts";
+import { createClient } from "#clients/client.ts";
 import { nodes, type Pod } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";

@@ -1,7 +1,7 @@
 import { apiVersion } from "#api/labels.ts";
 import { type KubeObject, keyOf, type ObjectMeta } from "#api/meta.ts";
+import { createClient } from "#clients/client.ts";
 import { type ControllerDeps, createInformers, type Informers } from "#controllers/informers.ts";
-import { createClient } from "#kube/client.ts";
 import type { Controller } from "#kube/controller.ts";
 import type { Informer } from "#kube/informer.ts";
 import { silentLogger } from "#system/silent-logger.ts";

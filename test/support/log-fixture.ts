@@ -2,6 +2,7 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { LogItem } from "#api/logs/api.ts";
 import { itemsIn, type LogGroup } from "#api/logs/api.ts";
 import { encodeRecord, type LogRecord } from "#api/logs/record.ts";
+import { createClient } from "#clients/client.ts";
 import {
   type AgentLogs,
   type KeptLogs,
@@ -17,7 +18,6 @@ import {
   type LogServiceLimits,
 } from "#extension-api/logs/service.ts";
 import { type PodLogs, podLogs } from "#extension-api/pod-logs/pod-logs.ts";
-import { createClient } from "#kube/client.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { AgentFileLog } from "#local/logs/agent-file-log.ts";
 import type { LogFile } from "#local/logs/line-file.ts";

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { persistentWorkspaces } from "#api/resources.ts";
+import { createClient } from "#clients/client.ts";
 import { createInformers } from "#controllers/informers.ts";
-import { createClient } from "#kube/client.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { invalid, jobContextOf, planWith } from "#test/model/situations/job-objects.ts";

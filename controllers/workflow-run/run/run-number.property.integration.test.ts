@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { workflows } from "#api/resources.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { job, namespace } from "#test/support/action-fixture.ts";
 import { named } from "#test/support/caches.ts";
 import { apiErrors, failing, forAllWithFixture } from "#test/support/fixture-property.ts";

@@ -1,5 +1,5 @@
 import type { KubeObject, New } from "#api/meta.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { apiVersion } from "#api/labels.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
 import { isRetryable } from "#stores/port.ts";
 import { requireAvailableFiles } from "./job-files.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { causes } from "#api/status/causes.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, type Transport } from "#kube/transport.ts";

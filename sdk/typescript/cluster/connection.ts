@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { tokenDirectory } from "#api/runtimes/pod-layout.ts";
-import { createUserClient } from "#kube/client.ts";
+import { createUserClient } from "#clients/client.ts";
 import { type Credentials, httpTransport } from "#kube/http-transport.ts";
 import type { KubeConfigLike } from "#kube/kubeconfig/client-node.ts";
 import {

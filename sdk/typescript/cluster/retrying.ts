@@ -1,4 +1,4 @@
-import { createUserClient } from "#kube/client.ts";
+import { createUserClient } from "#clients/client.ts";
 import { type ApiRequest, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";

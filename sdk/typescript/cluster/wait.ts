@@ -1,6 +1,6 @@
 /** Waiting with a time limit, with the same errors on both routes. */
 import type { KubeObject } from "#api/meta.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { gatewayAddress } from "#api/gateway/api.ts";
 import { createApiServer } from "#apiserver/index.ts";
+import { createClient } from "#clients/client.ts";
 import { configMaps } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";

@@ -1,4 +1,4 @@
-import { createUserClient } from "#kube/client.ts";
+import { createUserClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
 import { type RetrySettings, retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";

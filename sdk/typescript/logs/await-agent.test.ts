@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { causes } from "#api/status/causes.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { readArtifact } from "#sdk/artifacts/artifacts.ts";
 import type { ClientContext } from "#sdk/context.ts";

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowActionStatus } from "#api/kinds/workflow-action.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { actionFailureReasons } from "#machines/workflow-action/machine.ts";

@@ -2,7 +2,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { adoptedCalls } from "#api/workflows/reuse.ts";
 import { withArchive } from "#clients/archive-client.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { workflows } from "#api/resources.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import type { Transport } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";

@@ -1,7 +1,7 @@
 /** Sessions under load and faults. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";
 import { openSession } from "#sdk/sessions/open.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";

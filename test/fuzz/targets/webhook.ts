@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { createClient } from "#kube/client.ts";
+import { createClient } from "#clients/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";

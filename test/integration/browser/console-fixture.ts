@@ -1,8 +1,8 @@
 import type { Browser, Page } from "playwright-core";
 import { runtimes } from "#api/resources.ts";
+import { createClient } from "#clients/client.ts";
 import { type SingleUserConsole, serveSingleUserConsole } from "#console/server/single-user-console.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { startChromium } from "./browser.ts";

@@ -1,10 +1,10 @@
 import { artifactsRoot } from "#api/artifacts/download-api.ts";
+import { createClient } from "#clients/client.ts";
 import type { Assets } from "#console/server/assets.ts";
 import { tokenAuthenticator } from "#console/server/authenticator.ts";
 import { reviewMs } from "#console/server/permissions.ts";
 import { type Console, serveConsole } from "#console/server/server.ts";
 import type { SingleSignOn } from "#console/server/single-sign-on.ts";
-import { createClient } from "#kube/client.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
 import { CallsNotServedError } from "#sdk/functions/call-routes.ts";

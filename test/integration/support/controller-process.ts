@@ -1,7 +1,7 @@
+import { createClient } from "#clients/client.ts";
 import { type ControllerDeps, createInformers, startInformers } from "#controllers/informers.ts";
 import { createWorkflowActionController } from "#controllers/workflow-action/index.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
-import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { type Transport, TransportError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
