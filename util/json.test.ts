@@ -20,3 +20,13 @@ test("propertiesOf reads the own and inherited properties of an error", () => {
 test.each([undefined, null, 1, "text"])("propertiesOf(%j) has no properties", (value) => {
   expect(propertiesOf(value)).toEqual({});
 });
+
+test("parseJson finds the end of a string after any number of escaped backslashes and quotes", () => {
+  const brackets = "[".repeat(maxJsonDepth + 1);
+  for (const text of ["", "\\", "\\\\", '"', '\\"', '"\\', '\\\\""']) {
+    expect(parseJson(JSON.stringify([text + brackets]))).toEqual([text + brackets]);
+    expect(() => parseJson(`[${JSON.stringify(text)},${brackets}`)).toThrow(JsonDepthError);
+  }
+
+  expect(() => parseJson(`"${brackets}`)).toThrow(SyntaxError);
+});

@@ -76,13 +76,23 @@ export function isTextDeeper(text: string, levels: number): boolean {
   let depth = 0;
   for (let at = 0; at < text.length; at++) {
     const char = text[at];
-    if (char === '"') {
-      for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === "\\") at++;
-    } else if (char === "]" || char === "}") depth--;
+    if (char === '"') at = closingQuote(text, at);
+    else if (char === "]" || char === "}") depth--;
     else if ((char === "[" || char === "{") && ++depth > levels) return true;
   }
 
   return false;
+}
+
+/** Returns the position at which a JSON string ends. A native search skips the long strings of uploads and payloads. */
+function closingQuote(text: string, openingQuote: number): number {
+  for (let quote = text.indexOf('"', openingQuote + 1); quote >= 0; quote = text.indexOf('"', quote + 1)) {
+    let backslashes = 0;
+    while (text[quote - backslashes - 1] === "\\") backslashes++;
+    if (backslashes % 2 === 0) return quote;
+  }
+
+  return text.length;
 }
 
 /** Whether lists and objects are nested more than `levels` deep. Avoids recursion, which could overflow the stack. */

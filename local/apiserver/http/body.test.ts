@@ -56,3 +56,8 @@ test("a string that only looks like such a number stays a string", () => {
   const value = { a: "1e999 .inf", b: null };
   expect(readBody("POST", Buffer.from(JSON.stringify(value)), "application/json").value).toEqual(value);
 });
+
+test("finds such a number beside a YAML alias that refers to its own anchor", () => {
+  const body = Buffer.from("a: &a [[.inf], *a]");
+  expect(() => readBody("POST", body, "application/yaml")).toThrow(/number Infinity is out of range/);
+});

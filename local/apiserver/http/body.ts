@@ -56,7 +56,7 @@ function readJson(text: string): Body {
 
   try {
     const offsets = () => memberOffsets(text);
-    const value = finite(JSON.parse(text) as unknown, text);
+    const value = finite(JSON.parse(text));
     return { value, duplicates: () => duplicateFields(offsets()).map(duplicateText), offsets };
   } catch (error) {
     throw badRequest(`the body is not valid JSON: ${errorMessage(error)}`);
@@ -88,7 +88,7 @@ function readYaml(text: string): Body {
   });
   document.errors = [];
   try {
-    return { value: finite(document.toJS(), text), duplicates: () => duplicates };
+    return { value: finite(document.toJS()), duplicates: () => duplicates };
   } catch (error) {
     throw invalidYaml(error);
   }
@@ -107,21 +107,20 @@ function parseYaml(text: string, lineCounter: LineCounter) {
 
 const invalidYaml = (error: unknown): StatusError => badRequest(`the body is not valid YAML: ${errorMessage(error)}`);
 
-/** Matches numbers that may not be finite, either because they overflow a double or because they are a YAML keyword. */
-const maybeInfinite = /\d{300}|e\+?\d{3}|\.(?:inf|nan)\b/i;
-
 /**
  * Returns the value unchanged.
  *
  * @throws RangeError for a number that JSON cannot represent, which would be stored as null
  */
-function finite(value: unknown, text: string): unknown {
-  const rest = maybeInfinite.test(text) ? [value] : [];
-  for (let current = rest.pop(); current !== undefined; current = rest.pop()) {
-    if (typeof current === "number" && !Number.isFinite(current))
-      throw new RangeError(`the number ${current} is out of range`);
-    if (typeof current === "object" && current !== null)
-      for (const member of Object.values(current)) rest.push(member ?? null);
+function finite(value: unknown): unknown {
+  // A set visits each list or map once, even if a YAML alias refers to its own anchor.
+  const containers = new Set<object>([[value]]);
+  for (const container of containers) {
+    for (const member of Object.values(container)) {
+      if (typeof member === "number" && !Number.isFinite(member))
+        throw new RangeError(`the number ${member} is out of range`);
+      if (typeof member === "object" && member !== null) containers.add(member);
+    }
   }
 
   return value;
