@@ -4,6 +4,7 @@ import { readArtifactLifetime } from "#clients/artifact-owner.ts";
 import type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { foldedName, isLocalName } from "#sdk/artifacts/local-names.ts";
+import { openAhead } from "#sdk/open-ahead.ts";
 import { printable, size } from "#sdk/text.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -39,7 +40,8 @@ export async function downloadArtifact(
     });
   }
 
-  const code = await save(entry, path, flags, cluster);
+  const transfer = { signal: cluster.env.interrupted, showsProgress: () => true };
+  const code = await report(save(entry, path, flags, transfer, cluster), cluster);
   if (code === exitCodes.succeeded && entry.ref.type === "Directory" && !flags.unpack && !isArchiveName(path))
     cluster.env.err.write(
       `Hint: ${path} is a .tar.gz archive. To get a directory, delete the file and add --unpack.\n`,
@@ -57,7 +59,8 @@ export async function downloadAll(name: string, flags: DownloadFlags, cluster: C
 
   const directory = (flags.to || runName).replace(/\/+$/, "");
   const usedPaths = new Set<string>();
-  return forEachItem(entries, cluster, async (entry) => {
+  let awaited: ArtifactEntry | undefined;
+  async function saveInDirectory(entry: ArtifactEntry, signal: AbortSignal): Promise<string> {
     const artifact = longName(entry);
     requireAvailable(entry, artifact);
     const file = `${artifact}${extensionOf(entry, flags)}`;
@@ -74,8 +77,25 @@ export async function downloadAll(name: string, flags: DownloadFlags, cluster: C
     await env.copies.makeDirectory(path.slice(0, path.lastIndexOf("/") + 1)).catch((error: unknown) => {
       throw downloadError(error, path);
     });
-    return save(entry, path, flags, cluster);
-  });
+    return save(entry, path, flags, { signal, showsProgress: () => entry === awaited }, cluster);
+  }
+
+  const downloads: Promise<string>[] = [];
+  function start(entry: ArtifactEntry, signal: AbortSignal): Promise<string> {
+    const download = saveInDirectory(entry, signal);
+    downloads.push(download);
+    return download;
+  }
+
+  try {
+    return await forEachItem(openAhead(entries, start, env.interrupted), cluster, ([entry, download]) => {
+      awaited = entry;
+      return report(download, cluster);
+    });
+  } finally {
+    // Aborted downloads remove their temporary directories before krt exits.
+    await Promise.allSettled(downloads);
+  }
 }
 
 /** With `--overwrite`, one artifact could otherwise replace another, for example on a file system that ignores case. */
@@ -111,33 +131,53 @@ const isArchiveName = (name: string): boolean => /\.t(ar\.)?gz$/.test(name);
 const extensionOf = ({ name, ref }: ArtifactEntry, { unpack }: DownloadFlags): string =>
   ref.type === "Directory" && !unpack && !isArchiveName(name) ? ".tar.gz" : "";
 
+interface Transfer {
+  readonly signal: AbortSignal;
+  /** Concurrent downloads share one line of the terminal. */
+  showsProgress(): boolean;
+}
+
+/** Downloads an artifact, and returns `path`. */
 async function save(
   entry: ArtifactEntry,
   path: string,
   flags: DownloadFlags,
+  { signal, showsProgress }: Transfer,
   { env, client }: ClusterContext,
-): Promise<ExitCode> {
+): Promise<string> {
   const artifacts = createArtifacts({ client, files: env.downloads, clock: env.clock, random: env.random });
   const download = (file: string, overwrite: boolean) =>
     artifacts.download(entry, file, {
       overwrite,
-      signal: env.interrupted,
-      ...(env.err.isTerminal && {
-        onProgress: (bytes, total) => env.err.write(Buffer.from(`\r${size(bytes)} of ${size(total)}   `)),
-      }),
+      signal,
+      onProgress(bytes, total) {
+        if (env.err.isTerminal && showsProgress()) env.err.write(Buffer.from(`\r${size(bytes)} of ${size(total)}   `));
+      },
     });
 
   try {
     if (flags.unpack && entry.ref.type === "Directory") {
       const { unpackDirectory } = await import("#sdk/artifacts/unpack-directory.ts");
-      await unpackDirectory(entry.ref, path, (archive) => download(archive, true), env.interrupted);
+      await unpackDirectory(entry.ref, path, (archive) => download(archive, true), signal);
     } else {
       if (!flags.overwrite && (await env.downloads.exists(path))) throw existingFile(path);
       await download(path, flags.overwrite === true);
     }
   } catch (error) {
-    if (env.interrupted.aborted) return exitCodes.interrupted;
     throw downloadError(error, path);
+  }
+
+  return path;
+}
+
+/** Waits for a download, and prints its path. */
+async function report(download: Promise<string>, { env }: ClusterContext): Promise<ExitCode> {
+  let path: string;
+  try {
+    path = await download;
+  } catch (error) {
+    if (env.interrupted.aborted) return exitCodes.interrupted;
+    throw error;
   } finally {
     if (env.err.isTerminal) env.err.write(Buffer.from("\r\u001b[K"));
   }

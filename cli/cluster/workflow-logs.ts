@@ -6,7 +6,7 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import type { SharedWait } from "#sdk/logs/await-agent.ts";
 import type { LogItem, RunLogOptions } from "#sdk/logs/logs.ts";
-import { openAhead } from "#sdk/logs/open-ahead.ts";
+import { openAhead } from "#sdk/open-ahead.ts";
 import { type Paint, paint } from "#sdk/text.ts";
 import { readFamily } from "#sdk/workflows/family.ts";
 import { type FollowSteps, followSteps } from "#sdk/workflows/follow-steps.ts";

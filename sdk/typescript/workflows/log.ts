@@ -9,7 +9,7 @@ import { isNotFound, StatusError } from "#kube/transport.ts";
 import type { LogOptions, OutputItem } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { LogItem } from "#sdk/logs/logs.ts";
-import { openAhead } from "#sdk/logs/open-ahead.ts";
+import { openAhead } from "#sdk/open-ahead.ts";
 import { openRunLog } from "#sdk/runs/handle.ts";
 import { readFamily } from "./family.ts";
 import { followSteps } from "./follow-steps.ts";
