@@ -110,6 +110,16 @@ def test_steps_without_an_agent_share_one_wait_and_do_not_hide_other_steps() -> 
     assert sum("/second/" in path for path in paths) == 1
 
 
+def test_the_log_of_a_queued_step_is_not_polled() -> None:
+    def run(phase: str, **job: str) -> Response:
+        jobs = {"build": {"steps": [{"name": "test", "runName": "test", "phase": phase}], **job}}
+        return 200, {}, json.dumps({"metadata": {"name": "ci", "uid": "u"}, "status": {"phase": phase, "jobs": jobs}})
+
+    with serving(run("Running", queuedSince="2026-01-01T00:00:00Z"), run("Succeeded"), *READABLE) as (cluster, paths):
+        assert [line.message for line in cluster.workflow_run_logs("ci")] == ["a"]
+    assert ["/log" in path for path in paths] == [False, False, True, True]
+
+
 def test_replicas_without_an_agent_share_one_wait_and_do_not_hide_other_replicas() -> None:
     steps = ApiServerFunctions("functions")._read_past_logs(["first", "second", "healthy"], {}, lines := list[LogLine]())
     error = NoAgentError(503, "ServiceUnavailable", "no agent")

@@ -31,6 +31,8 @@ export interface StepRun {
   readonly kept?: true;
   /** The Run may not exist yet, because a status names it before it is created. */
   readonly unconfirmed: boolean;
+  /** The Run is waiting for a slot on a Pod. */
+  readonly queued?: true;
   /** The earlier WorkflowRun that owns the Run, if its job was adopted. */
   readonly origin?: string | undefined;
 }
@@ -159,7 +161,7 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
     const path = chain.map(({ name }) => name);
     const [top] = chain;
     const origin = walk.origin ?? status?.origin?.name;
-    const add = ({ runName, step, unconfirmed }: StartedStep) => {
+    const add = ({ runName, step, unconfirmed, queued }: StartedStep) => {
       const label = [...path, titles.get(step) ?? step].join("/");
       steps.push({
         runName,
@@ -169,6 +171,7 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
         attempt: top.attempt,
         earlier,
         unconfirmed,
+        ...(queued && { queued }),
         ...(attempt !== current && !walk.earlier && currentNames.has(runName) && { kept: true }),
         ...(origin && { origin }),
       });
@@ -245,11 +248,8 @@ const indexOf = (id: string): number => (id.includes(".") ? Number(id.slice(id.i
 
 /** Returns each job followed by its instances, which may include instances that are no longer in its matrix. */
 function jobIds(ids: readonly string[]): string[] {
-  const groups = new Set(ids.map(groupOf));
-  const known = [...new Set(ids)];
-  return [...groups].flatMap((group) =>
-    known.filter((id) => groupOf(id) === group).toSorted((a, b) => indexOf(a) - indexOf(b)),
-  );
+  const groups = Map.groupBy(new Set(ids), groupOf);
+  return [...groups.values()].flatMap((group) => group.toSorted((a, b) => indexOf(a) - indexOf(b)));
 }
 
 interface Child<T extends KubeObject> {
@@ -273,7 +273,7 @@ function attemptsOf(id: string, children: readonly Child<KubeObject>[], current:
   return [...attempts].toSorted((a, b) => a - b);
 }
 
-interface StartedStep extends Pick<StepRun, "runName" | "unconfirmed"> {
+interface StartedStep extends Pick<StepRun, "runName" | "unconfirmed" | "queued"> {
   readonly step: string;
 }
 
@@ -283,7 +283,12 @@ function startedSteps(status: JobStatus | undefined): StartedStep[] {
     [step, ...(step.steps ?? [])].flatMap((part) =>
       part.runName === undefined || wasRejected(part)
         ? []
-        : { runName: part.runName, step: step.name, unconfirmed: isUnconfirmed(part) },
+        : {
+            runName: part.runName,
+            step: step.name,
+            unconfirmed: isUnconfirmed(part),
+            ...(status?.queuedSince !== undefined && !hasEnded(part.phase) && { queued: true as const }),
+          },
     ),
   );
 }

@@ -69,6 +69,8 @@ export class StepStreams {
 
       const isAfterGap = step.attempt > (this.#attempts.get(step.job) ?? 0) + 1;
       if (isAfterGap && attempt === undefined) this.#showMissedAttempts(run, step, sharedFamily);
+      // An open log holds a connection, and most jobs of a wide matrix are queued.
+      if (step.queued) continue;
       if (!step.unconfirmed) this.#open(step);
       // Without a watch, or if the watch fails or is forbidden, the status reports the Run a second later.
       else if (awaited?.runName !== step.runName && this.#awaited.size < maxWatches)

@@ -32,6 +32,8 @@ class _Step:
     """The earlier WorkflowRun that owns the Run, if its job was adopted."""
     is_lost: bool = False
     """`run` is an adopted called run that no longer exists."""
+    is_queued: bool = False
+    """The Run is waiting for a slot on a Pod."""
 
 
 class WorkflowLog:
@@ -50,7 +52,8 @@ class WorkflowLog:
         while True:
             is_last = not follow or run.get("status", {}).get("phase") in ENDED
             for step in self._steps_of(run):
-                if step.run not in self._complete:
+                # Most jobs of a wide matrix are queued, and each would cost a request in every poll.
+                if step.run not in self._complete and (is_last or not step.is_queued):
                     for line in self._new_lines(step, is_last):
                         yield line
             if is_last:
@@ -145,7 +148,14 @@ class WorkflowLog:
         position = job.position(job.attempt)
         if "workflowRunName" not in job.status:
             return [
-                _Step(one["runName"], position.of_step(step["name"]), one["phase"] in ENDED, "startTime" not in one, origin)
+                _Step(
+                    one["runName"],
+                    position.of_step(step["name"]),
+                    has_ended=one["phase"] in ENDED,
+                    may_not_exist="startTime" not in one,
+                    origin=origin,
+                    is_queued="queuedSince" in job.status and one["phase"] not in ENDED,
+                )
                 for step in job.status.get("steps", [])
                 for one in (step, *step.get("steps", []))
                 if "runName" in one
