@@ -21,7 +21,8 @@ import { hasMultipleExecutions, type View, type Wait } from "./view.ts";
 interface Fact {
   readonly phase: string;
   readonly attempt: number;
-  readonly line: string;
+  /** Formatted on demand, because each update of a large run changes only a few facts. */
+  readonly line: () => string;
 }
 
 /** A new phase of the step, job or Run that `key` identifies. */
@@ -44,9 +45,9 @@ export function changeLines(before: View | undefined, after: View, accept = (_: 
   for (const [key, { phase, attempt, line }] of factsOf(after)) {
     const known = old.get(key);
     const from = known?.attempt === attempt ? known.phase : undefined;
-    if (from === "Running" && awaitsPod(phase)) changes.push({ key, line, queue: "joined" });
-    else if (awaitsPod(from) && phase === "Running") changes.push({ key, line, queue: "left" });
-    else if (from !== phase) changes.push({ key, line });
+    if (from === "Running" && awaitsPod(phase)) changes.push({ key, line: line(), queue: "joined" });
+    else if (awaitsPod(from) && phase === "Running") changes.push({ key, line: line(), queue: "left" });
+    else if (from !== phase) changes.push({ key, line: line() });
   }
 
   return [...changes.filter(accept).map(({ line }) => line), ...newWaitLines(before, after)];
@@ -94,7 +95,7 @@ function* workflowFacts(
     if (job.origin !== undefined) {
       yield [
         `${key} kept`,
-        { phase: job.phase, attempt: 1, line: `${label(path)} ${job.phase} (kept from ${job.origin.name})` },
+        { phase: job.phase, attempt: 1, line: () => `${label(path)} ${job.phase} (kept from ${job.origin.name})` },
       ];
       continue;
     }
@@ -146,7 +147,7 @@ type ReportedStatus = Pick<
 function fact(key: string, label: string, status: ReportedStatus): [string, Fact] {
   const { phase, attempt = 1 } = status;
   const number = attempt > 1 ? ` (attempt ${attempt})` : "";
-  const line = `${label} ${phase}${number}${durationOf(status)}${reasonText(status)}`;
+  const line = () => `${label} ${phase}${number}${durationOf(status)}${reasonText(status)}`;
   return [key, { phase, attempt, line }];
 }
 

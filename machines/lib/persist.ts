@@ -75,7 +75,8 @@ export function stored(machine: AnyStateMachine, schema: TSchema, initial?: obje
   const fieldTypes = fieldTypesOf(schema);
   return {
     restore(status: unknown = initial) {
-      const { phase, ...fields } = checkStatus(machine.id, status, phases, fieldTypes);
+      checkStatus(machine.id, status, phases, fieldTypes);
+      const { phase, ...fields } = status;
       return machine.resolveState({ value: phase, context: { status: fields } });
     },
     toStatus: ({ value, context }: SnapshotFrom<AnyStateMachine>) => ({ phase: value, ...context.status }),
@@ -126,13 +127,13 @@ function fieldTypeOf(schema: TSchema): FieldType | undefined {
   }
 }
 
-/** Returns the status after checking that it can be restored into the statechart. */
+/** Checks that a status can be restored into the statechart. */
 function checkStatus(
   statechart: string,
   status: unknown,
   phases: readonly string[],
   fields: readonly (readonly [field: string, form: FieldType])[],
-): { readonly phase: string } {
+): asserts status is { readonly phase: string } {
   if (!isObject(status)) throw new MalformedStatusError(statechart, "status", "an object", status);
 
   const { phase } = status;
@@ -145,8 +146,6 @@ function checkStatus(
       throw new MalformedStatusError(statechart, `status.${field}`, expected, value);
     }
   }
-
-  return { ...status, phase };
 }
 
 function isCondition(value: unknown): boolean {

@@ -40,6 +40,8 @@ const maxHeaderSize = 1024 * 1024;
 /** The total size of the bodies of all requests in progress, in bytes. */
 const bodyBudgetBytes = 128 * 1024 * 1024;
 
+const responseClosed = new DOMException("the response has been closed", "AbortError");
+
 /**
  * Serves a handler over HTTP/1.1 on loopback. Loopback and the handler's token are the only protection, because this
  * server is for one user on one machine.
@@ -95,7 +97,8 @@ async function serve(
   bodyBudget: ByteBudget | undefined,
 ): Promise<void> {
   const disconnect = new AbortController();
-  response.on("close", () => disconnect.abort());
+  // Without a reason, each request would build an exception with a stack trace.
+  response.on("close", () => disconnect.abort(responseClosed));
   const share = bodyBudget?.open();
   response.on("close", () => share?.free());
   const body = share === undefined ? Buffer.alloc(0) : await readBody(incoming, share);
