@@ -1,4 +1,5 @@
 import type { Rejection } from "./placement.ts";
+import { rejections } from "./shell-placements.ts";
 import { runsInput, runsNextWord } from "./shell-programs.ts";
 
 /** A word of a command, as far as it is known before the script runs. */
@@ -9,10 +10,15 @@ export interface Word {
   quoted: boolean;
 }
 
+/** What the word after a redirection is: a file name, the descriptor of `>&`, or the string of `<<<`. */
+type Target = "file" | "descriptor" | "text";
+
 /** The placeholder in a word for a value that is substituted at run time. */
 export const valuePlaceholder = "\uFFFC";
 
-const startsCommand = new Set(["if", "then", "else", "elif", "do", "while", "until", "!", "{", "time", "coproc"]);
+/** Reserved words that a command or another reserved word can follow, as in `fi done`. */
+export const keywords = new Set("if then else elif fi do done while until esac ! { } time coproc".split(" "));
+const startsCompound = new Set(["if", "while", "until", "for", "select", "case", "{", "(", "[["]);
 const prefixes = new Set(["command", "builtin", "exec"]);
 export const declarationCommands = new Set(["declare", "typeset", "local", "readonly", "export"]);
 const takesNames = new Set(["unset", "read", "getopts", "mapfile", "readarray"]);
@@ -20,10 +26,27 @@ const runsArguments = new Set(["eval", "let", "trap", "compgen"]);
 export const tests = new Set(["test", "[", "[["]);
 
 export const assignment = /^[A-Za-z_][A-Za-z0-9_]*(\[[^\]]*\])?\+?=/;
-const openSubscript = /^[A-Za-z_][A-Za-z0-9_]*\[[^\]]*$/;
 
 const useVariable =
   "Assign it to a shell variable first (name=EXPRESSION on a separate line), and validate the variable before you use it.";
+
+export const inIndex: Rejection = {
+  message: "the shell evaluates an array index as arithmetic, which allows command injection",
+  advice: useVariable,
+};
+
+/** Whether a word ends in the index of an array, such as `a[b[1]+`. */
+function endsInIndex(text: string): boolean {
+  if (!/^[A-Za-z_]\w*\[/.test(text)) return false;
+
+  let depth = 0;
+  for (const char of text) {
+    if (char === "[") depth++;
+    else if (char === "]" && --depth === 0) return false;
+  }
+
+  return true;
+}
 
 /** The simple command that is being read. It detects the words in which a value would become code. */
 export class ShellCommand {
@@ -31,7 +54,9 @@ export class ShellCommand {
   readonly #prefix: string[] = [];
   readonly #args: string[] = [];
   #name: string | undefined;
-  #target: "file" | "text" | undefined;
+  #target: Target | undefined;
+  /** The last reserved word before the command. */
+  #keyword: string | undefined;
 
   /** Whether the next word is the command (or a reserved word, or an assignment before the command). */
   get atStart(): boolean {
@@ -59,23 +84,29 @@ export class ShellCommand {
     copy.#args.push(...this.#args);
     copy.#name = this.#name;
     copy.#target = this.#target;
+    copy.#keyword = this.#keyword;
     return copy;
   }
 
-  /** Marks the next word as a redirection's file or the string of `<<<`, instead of an argument. */
-  redirect(target: "file" | "text"): void {
+  /** Marks the next word as part of a redirection, instead of an argument. */
+  redirect(target: Target): void {
     this.#target = target;
+  }
+
+  /** Whether the words so far are only a header, such as `function NAME`, and this word starts its body. */
+  isHeaderOf({ text, quoted }: Word): boolean {
+    if (quoted || this.#name === undefined || this.isRedirected) return false;
+    if (this.#name === "function") return this.#args.length === 1;
+    if (this.#name === "for" || this.#name === "select") return this.#args.length === 1 && text === "do";
+    return this.#keyword === "coproc" && this.#args.length === 0 && startsCompound.has(text);
   }
 
   /** Adds a completed word. */
   add({ text, quoted }: Word): void {
     if (this.#target !== undefined) this.#target = undefined;
-    else if (this.#name === "function" && text === "{") {
-      // The function's first command follows.
-      this.#name = undefined;
-      this.#args.length = 0;
-    } else if (this.#name !== undefined) this.#args.push(text);
-    else if (assignment.test(text) || (!quoted && startsCommand.has(text))) return;
+    else if (this.#name !== undefined) this.#args.push(text);
+    else if (!quoted && keywords.has(text)) this.#keyword = text;
+    else if (assignment.test(text) || (this.#keyword === "time" && /^-[p-]$/.test(text))) return;
     else if (prefixes.has(text)) this.#prefix.push(text);
     else if (this.#prefix.length > 0 && /^-[vV]$/.test(text)) this.#name = "command -v";
     else if (this.#prefix.length === 0 || !text.startsWith("-")) this.#name = text;
@@ -85,13 +116,8 @@ export class ShellCommand {
   rejection(word: Word): Rejection | undefined {
     if (this.#target === "file") return undefined;
     if (this.#target === "text") return this.inputRejection();
-    if (openSubscript.test(word.text)) {
-      return {
-        message: "the shell evaluates an array index as arithmetic, which allows command injection",
-        advice: useVariable,
-      };
-    }
-
+    if (this.#target === "descriptor") return rejections.descriptor;
+    if (endsInIndex(word.text)) return inIndex;
     return this.#name === undefined ? startRejection(word) : this.#argumentRejection(this.#name, word);
   }
 

@@ -1,7 +1,7 @@
 import { type Placement, type Rejection, ScriptParseError } from "./placement.ts";
 import type { ShellCommand } from "./shell-command.ts";
 import { rejections, shellPlacements } from "./shell-placements.ts";
-import { discardingSink, ShellWords } from "./shell-words.ts";
+import { discardingSink, metacharacter, ShellWords } from "./shell-words.ts";
 
 /** A here-document that `<<` has introduced. Its text starts on the next line. */
 export interface HereDocument {
@@ -39,7 +39,7 @@ export abstract class ShellDocuments extends ShellWords {
     while (this.char === " " || this.char === "\t") this.at++;
     const start = this.at;
     let delimiter = "";
-    while (!this.done && !/[\s;&|<>()]/.test(this.char)) {
+    while (!this.done && !metacharacter.test(this.char)) {
       if (this.spanAt()) throw new ScriptParseError(this.at, rejections.delimiter.message, rejections.delimiter.advice);
       if (this.char === "'" || this.char === '"') delimiter += this.readQuotedDelimiter(this.char);
       else {

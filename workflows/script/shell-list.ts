@@ -16,6 +16,8 @@ export class ShellList implements WordSink {
   command = new ShellCommand();
   #word: Word | undefined;
   readonly #cases: CasePart[] = [];
+  /** Whether a branch's patterns have begun, after which `esac` is a pattern too. */
+  hasPattern = false;
 
   /** The current word, or `undefined` between words. */
   get word(): string | undefined {
@@ -62,9 +64,12 @@ export class ShellList implements WordSink {
     }
 
     if (part === "pattern") {
-      if (word.text === "esac" && !word.quoted) this.#cases.pop();
+      if (word.text === "esac" && !word.quoted && !this.hasPattern) this.#cases.pop();
+      else this.hasPattern = true;
       return false;
     }
+
+    if (this.command.isHeaderOf(word)) this.command = new ShellCommand();
 
     const starts = this.command.atStart && !word.quoted;
     if (starts && part === "body" && word.text === "esac") this.#cases.pop();
@@ -88,6 +93,7 @@ export class ShellList implements WordSink {
     if (!this.inPattern) return false;
 
     this.#cases[this.#cases.length - 1] = "body";
+    this.hasPattern = false;
     this.command = new ShellCommand();
     return true;
   }

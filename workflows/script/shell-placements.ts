@@ -19,6 +19,10 @@ export const rejections = {
       "[[ ]] evaluates the operands of -eq, -ne, -lt, -le, -gt and -ge as arithmetic, which allows command injection",
     advice: "Use [ ] with the same operator, because it only accepts numbers.",
   },
+  descriptor: {
+    message: "bash evaluates the word after >& a second time, which allows command injection",
+    advice: "Write the descriptor's number in the script. To send both streams to a file, use > FILE 2>&1.",
+  },
   parameter: {
     message: "an expression cannot appear inside the braces of a shell variable",
     advice: "Assign the value to a shell variable first, and use that variable.",

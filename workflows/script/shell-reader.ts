@@ -1,10 +1,10 @@
 import type { Placement } from "./placement.ts";
-import { type ShellCommand, valuePlaceholder, type Word } from "./shell-command.ts";
+import { inIndex, keywords, type ShellCommand, valuePlaceholder, type Word } from "./shell-command.ts";
 import { ShellDocuments } from "./shell-documents.ts";
 import { ShellList } from "./shell-list.ts";
 import { rejections, shellPlacements } from "./shell-placements.ts";
 import type { Site } from "./shell-values.ts";
-import type { WordSink } from "./shell-words.ts";
+import { metacharacter, type WordSink } from "./shell-words.ts";
 
 const arithmeticOperators = new Set(["-eq", "-ne", "-lt", "-le", "-gt", "-ge"]);
 
@@ -57,7 +57,9 @@ export class ShellReader extends ShellDocuments {
       } else if (isBlank(char)) {
         this.at++;
         this.#finishWord(list);
-      } else if (char === "\n") this.#readLineEnd(list);
+      } else if (this.#endsWord(list)) this.#finishWord(list);
+      else if (char === "\n") this.#readLineEnd(list);
+      else if (char === "[" && startsAssignment(list)) this.#readIndex(list);
       else if (char === "#" && list.word === undefined) this.readComment();
       else if (char === "(") this.#readOpening(list);
       else if (char === ")") {
@@ -71,6 +73,18 @@ export class ShellReader extends ShellDocuments {
     }
 
     this.#finishAtEnd(list, opened);
+  }
+
+  /** Whether the current word ends here without a blank, and may change how the next character is read. */
+  #endsWord({ word, command, inPattern }: ShellList): boolean {
+    if (word === undefined) return false;
+    if (this.char === "\n") return true;
+    return this.char === "(" && command.atStart && !inPattern && (keywords.has(word) || ["for", "[["].includes(word));
+  }
+
+  #readIndex(sink: WordSink): void {
+    this.readBrackets("[", inIndex);
+    sink.append("[]", false);
   }
 
   /** Ends a list at the end of the script, where nothing may still be open. */
@@ -95,7 +109,11 @@ export class ShellReader extends ShellDocuments {
   }
 
   #finishWord(list: ShellList): void {
-    if (list.finishWord() && this.dialect === "bash") this.#readTest(list.command);
+    // This also applies to sh, which is bash on many systems.
+    if (!list.finishWord()) return;
+
+    this.#readTest(list.command);
+    list.endCommand();
   }
 
   #readLineEnd(list: ShellList): void {
@@ -121,19 +139,26 @@ export class ShellReader extends ShellDocuments {
   #readOpening(list: ShellList): void {
     const { word } = list;
     const start = this.at;
-    if (word === undefined && list.inPattern) this.at++;
-    else if (word === undefined && this.startsWith("((") && (list.command.atStart || list.command.command === "for")) {
+    if (word === undefined && list.command.isHeaderOf({ text: "(", quoted: false })) list.endCommand();
+
+    if (word === undefined && list.inPattern) {
+      this.at++;
+      list.hasPattern = true;
+    } else if (
+      word === undefined &&
+      this.startsWith("((") &&
+      (list.command.atStart || list.command.command === "for")
+    ) {
       this.readArithmetic("((");
-      list.append(valuePlaceholder, true);
+      list.endCommand();
     } else if (word === undefined && list.command.atStart) {
       this.at++;
       this.readList(start);
-      list.append(valuePlaceholder, true);
     } else if (word !== undefined && /[=@?*+!]$/.test(word)) {
       this.at++;
       const outer = this.#wordListDepth;
       this.#wordListDepth = this.#lists.length;
-      this.#readWords(start, word.endsWith("=") ? "array" : "pattern");
+      this.#readWords(start, word.endsWith("=") ? "array" : "pattern", list);
       this.#wordListDepth = outer;
       list.append(valuePlaceholder, true);
     } else if (/^\(\s*\)/.test(this.text.slice(start, start + 64))) {
@@ -144,33 +169,36 @@ export class ShellReader extends ShellDocuments {
   }
 
   #readRedirection(list: ShellList): void {
-    if (list.word !== undefined && /^[0-9]+$/.test(list.word)) list.dropWord();
+    if (list.word !== undefined && /^([0-9]+|\{\w+\})$/.test(list.word)) list.dropWord();
 
     this.#finishWord(list);
-    if (this.text[this.at + 1] === "(" && this.dialect === "bash") {
-      const start = this.at;
-      this.at += 2;
-      this.readList(start);
-      list.append(valuePlaceholder, true);
-    } else if (this.startsWith("<<<")) {
+    if (this.text[this.at + 1] === "(" && this.dialect === "bash") this.#readProcess(list);
+    else if (this.startsWith("<<<")) {
       this.at += 3;
       list.command.redirect("text");
     } else if (this.startsWith("<<")) list.documents.push(this.readDelimiter(list.command));
     else {
+      list.command.redirect(this.startsWith(">&") ? "descriptor" : "file");
       this.at++;
       while (!this.spanAt() && /[<>&|]/.test(this.char)) this.at++;
-      list.command.redirect("file");
     }
   }
 
+  /** Reads `<(...)` or `>(...)`. */
+  #readProcess(sink: WordSink): void {
+    this.at += 2;
+    this.readList(this.at - 2);
+    sink.append(valuePlaceholder, true);
+  }
+
   /** Reads the words of an array or an extended pattern, up to its closing parenthesis. */
-  #readWords(opened: number, kind: "array" | "pattern"): void {
+  #readWords(opened: number, kind: "array" | "pattern", list: ShellList): void {
     let text = "";
     const sink: WordSink = {
       append: (more) => {
         text += more;
       },
-      rejection: () => (kind === "array" && /^\[[^\]]*$/.test(text) ? rejections.arithmetic : undefined),
+      rejection: () => list.rejection(),
     };
     while (this.char !== ")") {
       if (this.done) this.fail("this parenthesis is not closed", opened);
@@ -178,12 +206,13 @@ export class ShellReader extends ShellDocuments {
         this.place(sink.rejection() ?? shellPlacements.unquoted);
         text += valuePlaceholder;
       } else if (this.char === "(") {
-        this.#readWords(this.at++, "pattern");
+        this.#readWords(this.at++, "pattern", list);
         text += valuePlaceholder;
-      } else if (/\s/.test(this.char)) {
+      } else if (/[ \t\r\n]/.test(this.char)) {
         text = "";
         this.at++;
       } else if (this.char === "#" && text === "" && kind === "array") this.readComment();
+      else if (this.char === "[" && text === "" && kind === "array") this.#readIndex(sink);
       else this.readPiece(sink);
     }
 
@@ -201,11 +230,16 @@ export class ShellReader extends ShellDocuments {
       },
       rejection: () => command.rejection(word),
     };
-    for (;;) {
+    for (let groups = 0; ; ) {
       if (this.spanAt()) {
         this.place(sink.rejection() ?? shellPlacements.unquoted);
         sink.append(valuePlaceholder, true);
-      } else if (this.done || /[\s;&|<>()]/.test(this.char)) {
+      } else if (command.args.at(-1) === "=~" && (groups > 0 ? metacharacter : /[(|]/).test(this.char)) {
+        // A regular expression is one word, and its groups can contain any character.
+        groups += this.char === "(" ? 1 : this.char === ")" ? -1 : 0;
+        sink.append(this.text[this.at++] ?? "", true);
+      } else if (this.startsWith("<(") || this.startsWith(">(")) this.#readProcess(sink);
+      else if (this.done || metacharacter.test(this.char)) {
         if (word.text === "]]" && !word.quoted) break;
         if (this.done) this.fail("this [[ is not closed", start);
         if (word.text !== "" || word.quoted) command.add(word);
@@ -221,5 +255,9 @@ export class ShellReader extends ShellDocuments {
     for (let index = first; index < this.placements.length; index++) this.placements[index] = rejections.calculatedTest;
   }
 }
+
+/** Whether the current word is a name at a position where it can be assigned to. */
+const startsAssignment = ({ word = "", command, inPattern }: ShellList): boolean =>
+  command.atStart && !command.isRedirected && !inPattern && /^[A-Za-z_]\w*$/.test(word);
 
 const isBlank = (char: string | undefined): boolean => char === " " || char === "\t" || char === "\r";

@@ -5,6 +5,9 @@ import { rejections, shellPlacements } from "./shell-placements.ts";
 
 export type Dialect = "bash" | "sh";
 
+/** A character that ends an unquoted word. Unlike `\s`, it excludes the spaces of Unicode. */
+export const metacharacter = /[ \t\r\n;&|<>()]/;
+
 /** Receives the pieces of a word as they are read. */
 export interface WordSink {
   /** @param quoted whether the piece is quoted or substituted, so that the word is not a reserved word */
@@ -89,7 +92,7 @@ export abstract class ShellWords extends Cursor {
       this.at += 2;
       this.readList(start);
     } else if (this.startsWith("${")) this.readParameter(inDoubleQuotes);
-    else if (this.startsWith("$[") && this.dialect === "bash") this.readBrackets();
+    else if (this.startsWith("$[")) this.readBrackets("$[", rejections.arithmetic);
     // Special variables such as `$$` have one character, so a following quote does not combine with the dollar sign.
     else this.at += /^\$[$!?#*@0-9-]/.test(this.text.slice(start, start + 2)) ? 2 : 1;
   }
@@ -180,15 +183,15 @@ export abstract class ShellWords extends Cursor {
     }
   }
 
-  /** Reads `$[...]`, the old form of `$((...))`. */
-  private readBrackets(): void {
+  /** Reads the index of an array, or `$[...]`, the old form of `$((...))`. Both can contain blanks. */
+  protected readBrackets(opening: "[" | "$[", rejection: Rejection): void {
     const start = this.at;
-    this.at += 2;
+    this.at += opening.length;
     for (let depth = 1; depth > 0; ) {
-      if (this.done) this.fail("this arithmetic expression is not closed", start);
-      if (this.spanAt()) this.place(rejections.arithmetic);
+      if (this.done) this.fail("this bracket is not closed", start);
+      if (this.spanAt()) this.place(rejection);
       else if (this.char === "[" || this.char === "]") depth += this.text[this.at++] === "[" ? 1 : -1;
-      else this.readPiece(discardingSink(rejections.arithmetic));
+      else this.readPiece(discardingSink(rejection));
     }
   }
 

@@ -177,6 +177,10 @@ const rejected: Record<string, { script: string; want: RegExp }> = {
   "in an index of an array": { script: "x[@]=1", want: calculated },
   "in an index of a declared array": { script: `declare "x[@]=1"`, want: calculated },
   "in an index of a list": { script: "x=([@]=1)", want: calculated },
+  "in a list of numbers": { script: "declare -i x=(@)", want: calculated },
+  "as the descriptor of a redirection": { script: 'echo >&"@"', want: calculated },
+  "in eval in a negated subshell": { script: "if !(eval @); then :; fi", want: asCode },
+  "in eval in a function without braces": { script: "function f if eval @; then :; fi", want: asCode },
   "inside the braces of a variable": { script: `echo "\${x:-@}"`, want: /inside the braces of a shell variable/ },
   "in an index inside braces": {
     script: "echo ${x[@]}".replace("@", "1@"),
@@ -200,6 +204,10 @@ const rejected: Record<string, { script: string; want: RegExp }> = {
 
 test.each(Object.entries(rejected))("rejected: %s", (_, { script, want }) => {
   expect(rejections("bash", script)).toEqual([expect.stringMatching(want)]);
+});
+
+test.each(["[[ 1 -eq @ ]]", "echo $[@]"])("rejected in sh, which can be bash: %s", (script) => {
+  expect(rejections("sh", script)).toEqual([expect.stringMatching(calculated)]);
 });
 
 /**
