@@ -46,15 +46,15 @@ const rejected: Record<string, { type: string; body: string; expectedMessage: Re
 
 test.each(Object.entries(rejected))(
   "rejects %s instead of storing it as null",
-  (_, { type, body, expectedMessage }) => {
+  async (_, { type, body, expectedMessage }) => {
     const error = expect.objectContaining({ code: 400, message: expect.stringMatching(expectedMessage) });
-    expect(() => readBody("POST", Buffer.from(body), type)).toThrow(error);
+    await expect(readBody("POST", Buffer.from(body), type)).rejects.toThrow(error);
   },
 );
 
-test("a string that only looks like such a number stays a string", () => {
+test("a string that only looks like such a number stays a string", async () => {
   const value = { a: "1e999 .inf", b: null };
-  expect(readBody("POST", Buffer.from(JSON.stringify(value)), "application/json").value).toEqual(value);
+  expect((await readBody("POST", Buffer.from(JSON.stringify(value)), "application/json")).value).toEqual(value);
 });
 
 test("finds such a number beside a YAML alias that refers to its own anchor", () => {

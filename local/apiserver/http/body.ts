@@ -3,10 +3,8 @@ import { unsupportedMediaType } from "#apiserver/errors.ts";
 import { badRequest, type StatusError } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isTextDeeper, maxJsonDepth } from "#util/json.ts";
-import { MalformedMessageError } from "#util/protobuf-reader.ts";
 import { checkYamlLimits } from "#util/yaml-limits.ts";
 import { duplicateFields, memberOffsets } from "./duplicates.ts";
-import { decodeProtobuf, UnknownMessageError } from "./protobuf/decode.ts";
 
 /** Media types of bodies that are read for every kind. */
 const bodyTypes = ["application/json", "application/yaml"];
@@ -32,9 +30,10 @@ export const duplicateText = (path: string): string => `duplicate field ${JSON.s
  * @param contentType the media type without parameters
  * @throws StatusError 400 if the body cannot be parsed, or 415 for an unsupported type
  */
-export function readBody(method: string, bytes: Buffer, contentType: string): Body {
+export async function readBody(method: string, bytes: Buffer, contentType: string): Promise<Body> {
   if (bytes.length === 0) return without(undefined);
-  if (contentType === "application/vnd.kubernetes.protobuf" && method !== "PATCH") return without(readProtobuf(bytes));
+  if (contentType === "application/vnd.kubernetes.protobuf" && method !== "PATCH")
+    return without(await readProtobuf(bytes));
 
   const text = bytes.toString("utf8");
   // Patches are parsed as JSON regardless of their media type. The verb decides which types it accepts.
@@ -63,13 +62,14 @@ function readJson(text: string): Body {
   }
 }
 
-function readProtobuf(bytes: Buffer): unknown {
+async function readProtobuf(bytes: Buffer): Promise<unknown> {
+  // Only Go clients send protobuf, so most clusters never load the library.
+  const { decodeProtobuf, UnknownMessageError } = await import("./protobuf/decode.ts");
   try {
     return decodeProtobuf(bytes);
   } catch (error) {
-    if (error instanceof MalformedMessageError)
-      throw badRequest(`the body is not a Kubernetes protobuf message: ${error.message}`);
-    if (!(error instanceof UnknownMessageError)) throw error;
+    if (!(error instanceof UnknownMessageError))
+      throw badRequest(`the body is not a Kubernetes protobuf message: ${errorMessage(error)}`);
     throw unsupportedMediaType(bodyTypes, `${error.message} cannot be sent as protobuf to the local cluster`);
   }
 }

@@ -87,7 +87,7 @@ export function createFront(options: FrontOptions): HttpHandler {
 
   async function serveExtension(extension: Extension, request: HttpRequest): Promise<HttpResponse> {
     const { path, query, signal } = request;
-    const { body, contentType } = readRequest(request, undefined);
+    const { body, contentType } = await readRequest(request, undefined);
     const apiRequest = {
       method: verbMethod(request.method),
       path,
@@ -120,7 +120,7 @@ export function createFront(options: FrontOptions): HttpHandler {
       return { code: 200, headers: { "content-type": "application/json" }, body: settledLines(events, form.line) };
     }
 
-    const { body, contentType, warnings } = readRequest(request, kind);
+    const { body, contentType, warnings } = await readRequest(request, kind);
     const apiRequest: ApiRequest = { ...base, contentType, ...(body === undefined ? {} : { body }) };
     const done = await api.execute(apiRequest, options.user);
     await api.settled();
@@ -132,10 +132,10 @@ export function createFront(options: FrontOptions): HttpHandler {
     };
   }
 
-  function readRequest(request: HttpRequest, kind: Kind | undefined) {
+  async function readRequest(request: HttpRequest, kind: Kind | undefined) {
     const { method, headers, query } = request;
     const contentType = (headers["content-type"] ?? "application/json").split(";")[0]?.trim().toLowerCase() ?? "";
-    const read = readBody(method, request.body, contentType);
+    const read = await readBody(method, request.body, contentType);
     if (kind === undefined || method === "GET" || method === "DELETE" || hasOwnBody(request.path)) {
       return { body: read.value, contentType, warnings: [] };
     }

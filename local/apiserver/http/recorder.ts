@@ -30,7 +30,7 @@ export type OnExchange = (exchange: Exchange) => void;
 export function recordHttp(handler: HttpHandler, onExchange: OnExchange): HttpHandler {
   return async (request) => {
     const response = await handler(request);
-    onExchange({ request: httpRequest(request), answer: httpResponse(response) });
+    onExchange({ request: await httpRequest(request), answer: httpResponse(response) });
     return response;
   };
 }
@@ -66,7 +66,7 @@ export function recordApi(api: ApiHandler, onExchange: OnExchange): ApiHandler {
   };
 }
 
-function httpRequest({ method, path, query, headers, body }: HttpRequest): Exchange["request"] {
+async function httpRequest({ method, path, query, headers, body }: HttpRequest): Promise<Exchange["request"]> {
   const contentType = headers["content-type"]?.split(";")[0]?.trim();
   return {
     method,
@@ -74,14 +74,14 @@ function httpRequest({ method, path, query, headers, body }: HttpRequest): Excha
     query,
     ...(headers.accept === undefined ? {} : { accept: headers.accept }),
     ...(body.length === 0 ? {} : { contentType: contentType ?? "application/json" }),
-    ...(body.length === 0 ? {} : { body: bodyOf(method, body, contentType ?? "application/json") }),
+    ...(body.length === 0 ? {} : { body: await bodyOf(method, body, contentType ?? "application/json") }),
   };
 }
 
 /** A body that cannot be parsed is recorded unchanged. */
-function bodyOf(method: string, body: Buffer, contentType: string): unknown {
+async function bodyOf(method: string, body: Buffer, contentType: string): Promise<unknown> {
   try {
-    return readBody(method, body, contentType).value;
+    return (await readBody(method, body, contentType)).value;
   } catch {
     return body.toString("utf8");
   }

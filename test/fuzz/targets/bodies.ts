@@ -71,9 +71,9 @@ export const bodies = (read: typeof readBody = readBody) =>
       ),
     ),
     show: ({ type, bytes }) => `${type} ${JSON.stringify(bytes.toString("latin1"))}`,
-    check({ type, bytes }) {
+    async check({ type, bytes }) {
       try {
-        const { value, duplicates } = read("POST", bytes, type);
+        const { value, duplicates } = await read("POST", bytes, type);
         // Values that are too deep to serialize as JSON are rejected when they are copied.
         if (!bytes.includes("[".repeat(3000)))
           assert.deepEqual(JSON.parse(JSON.stringify(value ?? null)), value ?? null);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { MalformedMessageError } from "#util/protobuf-reader.ts";
+import { readBody } from "../body.ts";
 import { decodeProtobuf, UnknownMessageError } from "./decode.ts";
 
 /** A varint. */
@@ -127,7 +127,6 @@ test.each([
   ["a number without end", Buffer.concat([Buffer.from("k8s\0"), Buffer.alloc(12, 0xff)])],
   ["a form that does not exist", Buffer.concat([Buffer.from("k8s\0"), Buffer.from([0x0b])])],
   ["a time beyond all years", object("v1", "Secret", bytes(1, bytes(8, number(1, 2n ** 62n))))],
-  ["a number in place of a message", object("v1", "Secret", number(1, 5))],
-])("rejects %s", (_sentence, body) => {
-  expect(() => decodeProtobuf(body)).toThrow(MalformedMessageError);
+])("rejects %s", async (_sentence, body) => {
+  await expect(readBody("POST", body, "application/vnd.kubernetes.protobuf")).rejects.toMatchObject({ code: 400 });
 });

@@ -2,121 +2,132 @@
  * The messages that typed Go clients send as protobuf and that kubectl's own commands need (`create namespace`,
  * `create secret`, `auth can-i`). The field numbers are from k8s.io/api 1.34.
  *
- * A field is `name` or `name:type`. The type is `int`, `bool`, `bytes`, `map` (of strings), `bytesMap` or a message,
- * and is omitted for a string. `[]` marks a list. Go writes non-pointer fields even if they are zero, while JSON omits
- * them. `?` marks a pointer, whose zero value is significant.
+ * Go writes non-pointer fields even if they are zero, while JSON omits them. `optional` marks a pointer, whose zero
+ * value is significant.
  */
-export const messages: Readonly<Record<string, Readonly<Record<number, string>>>> = {
-  Unknown: { 1: "typeMeta:TypeMeta", 2: "raw:bytes", 3: "contentEncoding", 4: "contentType" },
-  TypeMeta: { 1: "apiVersion", 2: "kind" },
+export const messages = `
+syntax = "proto3";
 
-  ObjectMeta: {
-    1: "name",
-    2: "generateName",
-    3: "namespace",
-    5: "uid",
-    6: "resourceVersion",
-    7: "generation:int",
-    8: "creationTimestamp:Time",
-    9: "deletionTimestamp:Time",
-    10: "deletionGracePeriodSeconds:int?",
-    11: "labels:map",
-    12: "annotations:map",
-    13: "ownerReferences:OwnerReference[]",
-    14: "finalizers[]",
-  },
-  OwnerReference: {
-    1: "kind",
-    3: "name",
-    4: "uid",
-    5: "apiVersion",
-    6: "controller:bool?",
-    7: "blockOwnerDeletion:bool?",
-  },
-  DeleteOptions: {
-    1: "gracePeriodSeconds:int?",
-    2: "preconditions:Preconditions",
-    3: "orphanDependents:bool?",
-    4: "propagationPolicy",
-    5: "dryRun[]",
-  },
-  Preconditions: { 1: "uid", 2: "resourceVersion" },
-
-  Namespace: { 1: "metadata:ObjectMeta", 2: "spec:NamespaceSpec" },
-  NamespaceSpec: { 1: "finalizers[]" },
-  ConfigMap: { 1: "metadata:ObjectMeta", 2: "data:map", 3: "binaryData:bytesMap", 4: "immutable:bool?" },
-  Secret: { 1: "metadata:ObjectMeta", 2: "data:bytesMap", 3: "type", 4: "stringData:map", 5: "immutable:bool?" },
-  ServiceAccount: {
-    1: "metadata:ObjectMeta",
-    2: "secrets:ObjectReference[]",
-    3: "imagePullSecrets:LocalObjectReference[]",
-    4: "automountServiceAccountToken:bool?",
-  },
-  ObjectReference: {
-    1: "kind",
-    2: "namespace",
-    3: "name",
-    4: "uid",
-    5: "apiVersion",
-    6: "resourceVersion",
-    7: "fieldPath",
-  },
-  LocalObjectReference: { 1: "name" },
-  Service: { 1: "metadata:ObjectMeta", 2: "spec:ServiceSpec" },
-  ServiceSpec: {
-    1: "ports:ServicePort[]",
-    2: "selector:map",
-    3: "clusterIP",
-    4: "type",
-    5: "externalIPs[]",
-    7: "sessionAffinity",
-    8: "loadBalancerIP",
-    9: "loadBalancerSourceRanges[]",
-    10: "externalName",
-    11: "externalTrafficPolicy",
-    12: "healthCheckNodePort:int",
-    13: "publishNotReadyAddresses:bool",
-    17: "ipFamilyPolicy",
-    18: "clusterIPs[]",
-    19: "ipFamilies[]",
-    20: "allocateLoadBalancerNodePorts:bool?",
-    21: "loadBalancerClass",
-    22: "internalTrafficPolicy",
-    23: "trafficDistribution",
-  },
-  ServicePort: {
-    1: "name",
-    2: "protocol",
-    3: "port:int",
-    4: "targetPort:IntOrString",
-    5: "nodePort:int",
-    6: "appProtocol",
-  },
-  RoleBinding: { 1: "metadata:ObjectMeta", 2: "subjects:Subject[]", 3: "roleRef:RoleRef" },
-  RoleRef: { 1: "apiGroup", 2: "kind", 3: "name" },
-  Subject: { 1: "kind", 2: "apiGroup", 3: "name", 4: "namespace" },
-
-  SelfSubjectAccessReview: { 1: "metadata:ObjectMeta", 2: "spec:AccessReviewSpec" },
-  SubjectAccessReview: { 1: "metadata:ObjectMeta", 2: "spec:AccessReviewSpec" },
-  LocalSubjectAccessReview: { 1: "metadata:ObjectMeta", 2: "spec:AccessReviewSpec" },
-  AccessReviewSpec: {
-    1: "resourceAttributes:ResourceAttributes",
-    2: "nonResourceAttributes:NonResourceAttributes",
-    3: "user",
-    4: "groups[]",
-    6: "uid",
-  },
-  ResourceAttributes: {
-    1: "namespace",
-    2: "verb",
-    3: "group",
-    4: "version",
-    5: "resource",
-    6: "subresource",
-    7: "name",
-  },
-  NonResourceAttributes: { 1: "path", 2: "verb" },
-  SelfSubjectRulesReview: { 1: "metadata:ObjectMeta", 2: "spec:RulesReviewSpec" },
-  RulesReviewSpec: { 1: "namespace" },
-  SelfSubjectReview: { 1: "metadata:ObjectMeta" },
-};
+message Unknown { TypeMeta typeMeta = 1; bytes raw = 2; }
+message TypeMeta { string apiVersion = 1; string kind = 2; }
+message ObjectMeta {
+  string name = 1;
+  string generateName = 2;
+  string namespace = 3;
+  string uid = 5;
+  string resourceVersion = 6;
+  int64 generation = 7;
+  Time creationTimestamp = 8;
+  Time deletionTimestamp = 9;
+  optional int64 deletionGracePeriodSeconds = 10;
+  map<string, string> labels = 11;
+  map<string, string> annotations = 12;
+  repeated OwnerReference ownerReferences = 13;
+  repeated string finalizers = 14;
+}
+message OwnerReference {
+  string kind = 1;
+  string name = 3;
+  string uid = 4;
+  string apiVersion = 5;
+  optional bool controller = 6;
+  optional bool blockOwnerDeletion = 7;
+}
+message DeleteOptions {
+  optional int64 gracePeriodSeconds = 1;
+  Preconditions preconditions = 2;
+  optional bool orphanDependents = 3;
+  string propagationPolicy = 4;
+  repeated string dryRun = 5;
+}
+message Preconditions { string uid = 1; string resourceVersion = 2; }
+message Namespace { ObjectMeta metadata = 1; NamespaceSpec spec = 2; }
+message NamespaceSpec { repeated string finalizers = 1; }
+message ConfigMap {
+  ObjectMeta metadata = 1;
+  map<string, string> data = 2;
+  map<string, bytes> binaryData = 3;
+  optional bool immutable = 4;
+}
+message Secret {
+  ObjectMeta metadata = 1;
+  map<string, bytes> data = 2;
+  string type = 3;
+  map<string, string> stringData = 4;
+  optional bool immutable = 5;
+}
+message ServiceAccount {
+  ObjectMeta metadata = 1;
+  repeated ObjectReference secrets = 2;
+  repeated LocalObjectReference imagePullSecrets = 3;
+  optional bool automountServiceAccountToken = 4;
+}
+message ObjectReference {
+  string kind = 1;
+  string namespace = 2;
+  string name = 3;
+  string uid = 4;
+  string apiVersion = 5;
+  string resourceVersion = 6;
+  string fieldPath = 7;
+}
+message LocalObjectReference { string name = 1; }
+message Service { ObjectMeta metadata = 1; ServiceSpec spec = 2; }
+message ServiceSpec {
+  repeated ServicePort ports = 1;
+  map<string, string> selector = 2;
+  string clusterIP = 3;
+  string type = 4;
+  repeated string externalIPs = 5;
+  string sessionAffinity = 7;
+  string loadBalancerIP = 8;
+  repeated string loadBalancerSourceRanges = 9;
+  string externalName = 10;
+  string externalTrafficPolicy = 11;
+  int64 healthCheckNodePort = 12;
+  bool publishNotReadyAddresses = 13;
+  string ipFamilyPolicy = 17;
+  repeated string clusterIPs = 18;
+  repeated string ipFamilies = 19;
+  optional bool allocateLoadBalancerNodePorts = 20;
+  string loadBalancerClass = 21;
+  string internalTrafficPolicy = 22;
+  string trafficDistribution = 23;
+}
+message ServicePort {
+  string name = 1;
+  string protocol = 2;
+  int64 port = 3;
+  IntOrString targetPort = 4;
+  int64 nodePort = 5;
+  string appProtocol = 6;
+}
+message RoleBinding { ObjectMeta metadata = 1; repeated Subject subjects = 2; RoleRef roleRef = 3; }
+message RoleRef { string apiGroup = 1; string kind = 2; string name = 3; }
+message Subject { string kind = 1; string apiGroup = 2; string name = 3; string namespace = 4; }
+message SelfSubjectAccessReview { ObjectMeta metadata = 1; AccessReviewSpec spec = 2; }
+message SubjectAccessReview { ObjectMeta metadata = 1; AccessReviewSpec spec = 2; }
+message LocalSubjectAccessReview { ObjectMeta metadata = 1; AccessReviewSpec spec = 2; }
+message AccessReviewSpec {
+  ResourceAttributes resourceAttributes = 1;
+  NonResourceAttributes nonResourceAttributes = 2;
+  string user = 3;
+  repeated string groups = 4;
+  string uid = 6;
+}
+message ResourceAttributes {
+  string namespace = 1;
+  string verb = 2;
+  string group = 3;
+  string version = 4;
+  string resource = 5;
+  string subresource = 6;
+  string name = 7;
+}
+message NonResourceAttributes { string path = 1; string verb = 2; }
+message SelfSubjectRulesReview { ObjectMeta metadata = 1; RulesReviewSpec spec = 2; }
+message RulesReviewSpec { string namespace = 1; }
+message SelfSubjectReview { ObjectMeta metadata = 1; }
+message Time { optional int64 seconds = 1; }
+message IntOrString { int64 type = 1; int32 intVal = 2; string strVal = 3; }
+`;
