@@ -30,8 +30,23 @@ const tokenPattern = /\s*(!=|==|=|!|>|<|\(|\)|,|[^\s!=<>(),]+)/y;
  */
 export function parseLabelSelector(text: string): LabelSelector {
   const requirements = parseLabelRequirements(text);
-  return (labels) => requirements.every((requirement) => matches(requirement, labelOf(labels, requirement.key)));
+  return (labels) => matchesAll(requirements, labels);
 }
+
+/** Returns the requirements of a selector in an object, such as a ReplicaSet. */
+export function requirementsOf(selector: {
+  readonly matchLabels?: Labels;
+  readonly matchExpressions?: readonly (Omit<LabelRequirement, "values"> & Partial<LabelRequirement>)[] | undefined;
+}): LabelRequirement[] {
+  const { matchLabels = {}, matchExpressions = [] } = selector;
+  return [
+    ...Object.entries(matchLabels).map(([key, value]) => ({ key, operator: "In" as const, values: [value] })),
+    ...matchExpressions.map(({ key, operator, values = [] }) => ({ key, operator, values })),
+  ];
+}
+
+export const matchesAll = (requirements: readonly LabelRequirement[], labels: Labels): boolean =>
+  requirements.every((requirement) => matches(requirement, labelOf(labels, requirement.key)));
 
 function matches({ operator, values }: LabelRequirement, value: string | undefined): boolean {
   if (value === undefined) return operator === "NotIn" || operator === "DoesNotExist";

@@ -1,3 +1,4 @@
+import { type LabelRequirement, matchesAll, requirementsOf } from "#api/kubernetes/label-selector.ts";
 import { isObject, isStringMap } from "../json.ts";
 
 /**
@@ -8,37 +9,17 @@ export function selects(selector: unknown, labels: unknown): boolean {
   if (!isObject(selector)) return false;
 
   const { matchLabels = {}, matchExpressions = [] } = selector;
-  if (!isStringMap(matchLabels) || !Array.isArray(matchExpressions)) return false;
+  if (!isStringMap(matchLabels) || !Array.isArray(matchExpressions) || !matchExpressions.every(isExpression))
+    return false;
 
-  const wanted = Object.entries(matchLabels);
-  if (wanted.length === 0 && matchExpressions.length === 0) return false;
-
-  const objectLabels = isStringMap(labels) ? labels : {};
-  if (!wanted.every(([key, value]) => Object.hasOwn(objectLabels, key) && objectLabels[key] === value)) return false;
-  return matchExpressions.every(
-    (expression: unknown) => isObject(expression) && selectsExpression(expression, objectLabels),
-  );
+  const requirements = requirementsOf({ matchLabels, matchExpressions });
+  return requirements.length > 0 && matchesAll(requirements, isStringMap(labels) ? labels : undefined);
 }
 
-function selectsExpression(
-  expression: Readonly<Record<string, unknown>>,
-  labels: Readonly<Record<string, string>>,
-): boolean {
-  const { key, operator, values } = expression;
-  if (typeof key !== "string") return false;
+const operators: readonly unknown[] = ["In", "NotIn", "Exists", "DoesNotExist"];
 
-  const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
-  const listed = Array.isArray(values) && value !== undefined && values.includes(value);
-  switch (operator) {
-    case "Exists":
-      return value !== undefined;
-    case "DoesNotExist":
-      return value === undefined;
-    case "In":
-      return listed;
-    case "NotIn":
-      return !listed;
-    default:
-      return false;
-  }
-}
+const isExpression = (value: unknown): value is LabelRequirement =>
+  isObject(value) &&
+  typeof value.key === "string" &&
+  operators.includes(value.operator) &&
+  (value.values === undefined || Array.isArray(value.values));

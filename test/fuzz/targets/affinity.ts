@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { LabelSelector } from "#api/kinds/run-affinity.ts";
-import { selects } from "#apiserver/selectors/label-selector.ts";
 import { compileSelector, pairOf } from "#controllers/scheduler/label-selector.ts";
 import { defineTarget } from "../target.ts";
 
@@ -19,7 +18,7 @@ const expression = fc
 export const affinity = (compile: typeof compileSelector = compileSelector) =>
   defineTarget({
     name: "affinity",
-    holds: "the scheduler selects by labels what the API server selects, and its index leads to all of it",
+    holds: "the scheduler selects by labels what Kubernetes selects, and its index leads to all of it",
     outcomes: ["selected", "not selected"],
     inputs: fc.record({
       selector: fc.record({ matchLabels: map, matchExpressions: fc.array(expression, { maxLength: 3 }) }),
@@ -29,8 +28,12 @@ export const affinity = (compile: typeof compileSelector = compileSelector) =>
       const selector = { matchLabels, matchExpressions } as LabelSelector;
       const compiled = compile(selector);
       const found = compiled.matches(labels);
-      const isEmpty = Object.keys(matchLabels).length + matchExpressions.length === 0;
-      assert.equal(found, isEmpty || selects(selector, labels));
+      const own = new Map(Object.entries(labels));
+      const holds = matchExpressions.every(({ key, operator, values }) => {
+        const isPresent = values === undefined ? own.has(key) : values.some((text) => text === own.get(key));
+        return isPresent === (operator === "In" || operator === "Exists");
+      });
+      assert.equal(found, holds && Object.entries(matchLabels).every(([name, text]) => own.get(name) === text));
       const pairs = new Set(Object.entries(labels).map(([name, text]) => pairOf(name, text)));
       if (found)
         for (const any of compiled.lookups)
