@@ -5,6 +5,7 @@ import { pathOf } from "#kube/resource.ts";
 import { watchSilenceMs } from "#kube/silence.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
 import { withoutUndefined } from "#util/json.ts";
+import { retryAtOnce } from "#util/retry.ts";
 
 /** Creates a client that returns large WorkflowRuns as they are stored, with only a summary of their jobs. */
 export function createSummaryClient(transport: Transport): Client {
@@ -109,13 +110,7 @@ export async function listAll<T extends KubeObject>(
   client: ResourceClient<T>,
   options: Omit<ListOptions, "continue"> = {},
 ): Promise<KubeList<T>> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await readPages(client, { limit: 500, ...options });
-    } catch (error) {
-      if (!isGone(error) || attempt === 3) throw error;
-    }
-  }
+  return await retryAtOnce(3, isGone, () => readPages(client, { limit: 500, ...options }));
 }
 
 async function readPages<T extends KubeObject>(client: ResourceClient<T>, options: ListOptions): Promise<KubeList<T>> {

@@ -1,6 +1,7 @@
 import type { KubeObject } from "#api/meta.ts";
 import { type ListOptions, pathOf, type ResourceType } from "#kube/resource.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
+import { retryAtOnce } from "#util/retry.ts";
 import { withTrialMark } from "../output/trial-mark.ts";
 
 /** One page of a list in table format. The server computes the cells, so the full objects are not transferred. */
@@ -42,13 +43,7 @@ export async function listTable(
   resource: ResourceType<KubeObject>,
   options: TableOptions,
 ): Promise<ListedTable> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await readPages(transport, resource, options);
-    } catch (error) {
-      if (!isGone(error) || attempt === 3) throw error;
-    }
-  }
+  return await retryAtOnce(3, isGone, () => readPages(transport, resource, options));
 }
 
 async function readPages(

@@ -1,5 +1,6 @@
 import type { WorkspaceLayout } from "#files/layout.ts";
 import { type Files, type FilesError, isFilesError } from "#files/port.ts";
+import { retryAtOnce } from "#util/retry.ts";
 
 /** The files that earlier Runs left in the workspace are lost. The Run fails with the reason WorkspaceLost. */
 export class WorkspaceLostError extends Error {
@@ -68,17 +69,14 @@ export async function prepareWorkspace(
     return "Reused";
   }
 
-  for (let attempt = 1; ; attempt++) {
-    try {
-      await removeWorkspace(files, layout);
-      await files.makeDirectory(layout.directory);
-      await writeMarker(files, layout, owner.uid);
-      return found === undefined ? "Created" : "Emptied";
-    } catch (error) {
-      // Another Pod may be removing the same leftovers.
-      if (attempt === maxAttempts || !isFilesError(error, "Missing", "NotEmpty")) throw error;
-    }
-  }
+  // Another Pod may be removing the same leftovers.
+  const isRace = (error: unknown) => isFilesError(error, "Missing", "NotEmpty");
+  await retryAtOnce(maxAttempts, isRace, async () => {
+    await removeWorkspace(files, layout);
+    await files.makeDirectory(layout.directory);
+    await writeMarker(files, layout, owner.uid);
+  });
+  return found === undefined ? "Created" : "Emptied";
 }
 
 /**

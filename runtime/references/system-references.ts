@@ -1,8 +1,10 @@
 /** Adapter that reads {@link References} from mounted volumes. */
+
 import { realpathSync } from "node:fs";
 import { readdir, readFile, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { referencePaths } from "#api/runtimes/pod-layout.ts";
+import { retryAtOnce } from "#util/retry.ts";
 import type { ReferenceData, References } from "./port.ts";
 
 /** The kubelet's symlink to the directory with the current values. It is replaced atomically. */
@@ -58,14 +60,8 @@ function versionOf(directory: string): string | undefined {
 
 /** The values of the Secret or ConfigMap that is mounted at a directory. */
 async function readMounted(directory: string): Promise<ReferenceData> {
-  for (let n = 1; ; n++) {
-    try {
-      return await readAll(directory);
-    } catch (error) {
-      // The kubelet has just installed new values and removed the old directory.
-      if (!isMissing(error) || n === tries) throw error;
-    }
-  }
+  // A file is missing if the kubelet has just installed new values and removed the old directory.
+  return await retryAtOnce(tries, isMissing, () => readAll(directory));
 }
 
 /** Reads all files from a single version's directory, so that two keys never come from different versions. */

@@ -3,6 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { isConflict } from "#kube/transport.ts";
+import { retryAtOnce } from "#util/retry.ts";
 
 /** Each conflict means that another write has succeeded, so this is enough for all workers of the controller. */
 const maxTries = 16;
@@ -14,7 +15,7 @@ const maxTries = 16;
  */
 export async function assignRunNumber(client: Client, workflow: Workflow, run: WorkflowRun): Promise<number> {
   const { uid } = run.metadata;
-  for (let tries = 1; ; tries++) {
+  return await retryAtOnce(maxTries, isConflict, async () => {
     const live = await client.of(workflows).get(workflow.metadata);
     const earlier = live.status?.numberedRuns ?? [];
     const assigned = earlier.find((each) => each.uid === uid);
@@ -22,11 +23,7 @@ export async function assignRunNumber(client: Client, workflow: Workflow, run: W
 
     const number = (earlier.at(-1)?.number ?? 0) + 1;
     const numberedRuns = [...earlier, { uid, number }].slice(-maxNumberedRuns);
-    try {
-      await client.of(workflows).update({ ...live, status: { ...live.status, numberedRuns } }, "status");
-      return number;
-    } catch (error) {
-      if (!isConflict(error) || tries === maxTries) throw error;
-    }
-  }
+    await client.of(workflows).update({ ...live, status: { ...live.status, numberedRuns } }, "status");
+    return number;
+  });
 }

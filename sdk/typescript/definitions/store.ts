@@ -1,10 +1,12 @@
 /** Creates and updates the objects of a file. */
+
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { namespaces, persistentVolumeClaims, serviceAccounts } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound } from "#kube/transport.ts";
+import { retryAtOnce } from "#util/retry.ts";
 import { withPlaceholderSource } from "#workflows/source/source.ts";
 import { type Definition, isWorkflow } from "./definition.ts";
 import { firstVersion, isUnchanged, mergePatch, replacement, withoutLastApplied } from "./replacement.ts";
@@ -86,17 +88,13 @@ export async function createOrReplace(
 
   const objects = client.of(definition.resource);
   const { name, namespace } = definition.object.metadata;
-  for (let tries = 1; ; tries++) {
+  return await retryAtOnce<StoreResult>(maxTries, isConflict, async () => {
     const existing = await objects.get({ name, namespace });
     checkExisting?.(existing);
 
-    try {
-      const stored = patched.has(definition.resource.kind)
-        ? await objects.patch({ name, namespace }, mergePatch(definition, existing))
-        : await objects.update(replacement(definition, existing));
-      return { outcome: isUnchanged(existing, stored) ? "unchanged" : "configured", stored };
-    } catch (error) {
-      if (!isConflict(error) || tries === maxTries) throw error;
-    }
-  }
+    const stored = patched.has(definition.resource.kind)
+      ? await objects.patch({ name, namespace }, mergePatch(definition, existing))
+      : await objects.update(replacement(definition, existing));
+    return { outcome: isUnchanged(existing, stored) ? "unchanged" : "configured", stored };
+  });
 }
