@@ -39,6 +39,8 @@ export async function disagreements(script: string, dialect: "bash" | "sh"): Pro
   const spans = [...text.matchAll(new RegExp(marker, "g"))].map(({ index }) => ({
     start: index,
     end: index + marker.length,
+    source: marker,
+    sourceStart: index,
   }));
   const sites = sitesInShell(text, spans, dialect);
   const around = (offset: number) => JSON.stringify(text.slice(Math.max(0, offset - 60), offset + 20));
