@@ -2,11 +2,11 @@
 import { defaultExclude, defineConfig, type TestUserConfig } from "vitest/config";
 
 const sources =
-  "{util,system,api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}";
+  "{util,system,api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,add-ons,sdk/typescript,console,local,cli,scripts}";
 
 const programs = "test/setup/programs.ts";
 const compileCache = "test/setup/compile-cache.ts";
-const setupFiles = [compileCache, "test/setup/fast-check.ts"];
+const setupFiles = [compileCache, "test/setup/fast-check.ts", "test/setup/add-ons.ts"];
 
 /**
  * Node.js loads the sources itself, and caches their bytecode. With Vite's module runner, a test file that imports a

@@ -1,12 +1,11 @@
 import { keyOf } from "#api/meta.ts";
 import type { Controller } from "#kube/controller.ts";
 import type { Cancel } from "#system/ports.ts";
+import type { ControllerAddOn } from "./add-on.ts";
 import { type Archiver, type ArchiveSettings, createArchiver } from "./archive/controller.ts";
 import { trackArchiveIdentity } from "./archive/identity.ts";
-import { createBatchController } from "./batch/controller.ts";
 import { DeletionTracker } from "./decision-log/deletions.ts";
 import { logChanges } from "./decision-log/watch.ts";
-import { createFunctionController } from "./function/index.ts";
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "./informers.ts";
 import { createPersistentWorkspace } from "./persistent-workspace/index.ts";
 import { createRetention } from "./retention/controller.ts";
@@ -19,10 +18,12 @@ import { createWorkflowExec } from "./workflow-exec/controller.ts";
 import { createWorkflowRestore } from "./workflow-restore/controller.ts";
 import { createWorkflowResult } from "./workflow-result/controller.ts";
 import { createWorkflowRunController, type WorkflowSettings } from "./workflow-run/index.ts";
+import { useStepRunners } from "./workflow-run/step/runners.ts";
 import { createWorkflowSchedule } from "./workflow-schedule/controller.ts";
 import { createWorkflowTemplate } from "./workflow-template/index.ts";
 
 export interface ControllerSettings {
+  readonly addOns: readonly ControllerAddOn[];
   readonly pool: PoolSettings;
   readonly workflow: WorkflowSettings;
   readonly actions: ActionSettings;
@@ -50,6 +51,8 @@ export interface Controllers {
 
 /** Creates all controllers of the `controller` process, which share one set of caches. */
 export function createControllers(ports: ControllerDeps, settings: ControllerSettings): Controllers {
+  for (const { stepRunners } of settings.addOns) useStepRunners(stepRunners);
+
   const base = { ...ports, deletions: new DeletionTracker() };
   const informers = createInformers(base);
   logChanges(base.logger, informers, base.deletions);
@@ -73,8 +76,7 @@ export function createControllers(ports: ControllerDeps, settings: ControllerSet
   const all = [
     pools,
     createRunRecovery(deps, informers),
-    createFunctionController(deps, informers, settings.pool.cluster?.installation),
-    createBatchController(deps, informers),
+    ...settings.addOns.flatMap((addOn) => addOn.createController?.(deps, informers, settings.pool.cluster) ?? []),
     workspaces,
     createWorkflowRunController(deps, informers, { ...settings.workflow, hasContainers }),
     createWorkflowActionController(deps, informers, settings.actions),

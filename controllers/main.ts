@@ -5,6 +5,7 @@ import { seconds } from "#process/registry.ts";
 import { shutdownSignal } from "#process/signals.ts";
 import { createLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { untilAborted } from "#util/aborted.ts";
+import type { ControllerAddOn } from "./add-on.ts";
 import { controllerExposition } from "./exposition.ts";
 import { parseFlags } from "./flags.ts";
 import { createControllers } from "./index.ts";
@@ -13,7 +14,7 @@ import { createTally } from "./tally.ts";
 import { workflowMetrics } from "./workflow-metrics.ts";
 
 /** `kruntimes controller` reconciles the objects that users create into the Pods that run them. */
-export async function main(args: readonly string[]): Promise<void> {
+export async function main(args: readonly string[], addOns: readonly ControllerAddOn[]): Promise<void> {
   const flags = parseFlags(args, process.env);
   const logger = createLogger("controller", flags.component.logLevel);
   const wasStopRequested = await runComponent({
@@ -34,6 +35,7 @@ export async function main(args: readonly string[]): Promise<void> {
       const controllers = createControllers(
         { ...deps, archive, tally, onPass: (controller, ms) => passes.observe({ controller }, ms / 1000) },
         {
+          addOns,
           pool: { ...flags.pool, clusterUid: system.metadata.uid },
           workflow: { workspaceTtlSeconds: flags.workspaceTtlSeconds },
           actions: { ttlSeconds: flags.actionTtlSeconds },

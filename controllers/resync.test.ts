@@ -1,9 +1,12 @@
 import { expect, onTestFinished, test } from "vitest";
+import { loadAddOns } from "#add-ons/index.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { createControllers } from "./index.ts";
+
+const addOns = await loadAddOns("controller");
 
 test("a resync reconciles unfinished objects without changing them, and skips finished Runs", async () => {
   const plane = new ControlPlane();
@@ -17,7 +20,12 @@ test("a resync reconciles unfinished objects without changing them, and skips fi
   const passes: string[] = [];
   const controllers = createControllers(
     { client, clock, random: seededRandom(1), logger: silentLogger, onPass: (name) => passes.push(name) },
-    { pool: { image: "k", clusterUid: "c" }, workflow: { workspaceTtlSeconds: 60 }, actions: { ttlSeconds: 60 } },
+    {
+      addOns,
+      pool: { image: "k", clusterUid: "c" },
+      workflow: { workspaceTtlSeconds: 60 },
+      actions: { ttlSeconds: 60 },
+    },
   );
   void controllers.start(lifetime.signal);
   await plane.elapse(60_000);

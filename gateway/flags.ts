@@ -1,16 +1,14 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import { parseStrings, servingFlagNames, servingFlags, UsageError } from "#process/flags.ts";
-import { e2bFlagNames, e2bFlags } from "./e2b/flags.ts";
-import { portServerFlagNames, portServerFlags } from "./ports/flags.ts";
 import { deliveryLimitFlagNames, deliveryLimitFlags } from "./webhooks/rate-limiter.ts";
 
 const ownFlagNames = ["installation", "client-ca-file", "publish-ca-file", "allowed-origins"] as const;
 
 /** Parses the gateway's command line, which the Helm chart generates. */
-export function parseFlags(args: readonly string[]) {
+export function parseFlags(args: readonly string[], addOnFlagNames: readonly string[] = []) {
   const values = parseStrings(
     "gateway",
-    [...servingFlagNames, ...ownFlagNames, ...portServerFlagNames, ...e2bFlagNames, ...deliveryLimitFlagNames],
+    [...servingFlagNames, ...ownFlagNames, ...addOnFlagNames, ...deliveryLimitFlagNames],
     args,
   );
   const serving = servingFlags("gateway", values, 8443);
@@ -19,8 +17,7 @@ export function parseFlags(args: readonly string[]) {
     ...serving,
     ...installationFlag("gateway", values.installation),
     certificate: { ...serving.certificate, ...(clientCa !== undefined && { clientCa }) },
-    ...portServerFlags(values),
-    ...e2bFlags(values),
+    addOnFlags: values,
     deliveryLimits: deliveryLimitFlags("gateway", values),
     publishCaFile: values["publish-ca-file"],
     allowedOrigins: (values["allowed-origins"] ?? "").split(",").filter(Boolean).map(parseOrigin),

@@ -7,11 +7,9 @@ import { allAddresses } from "#process/server-lifecycle.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { servingComponent } from "#process/serving-component.ts";
 import { tokenReviews } from "#serving/access/token-review.ts";
-import { FunctionRouter } from "#serving/functions/router.ts";
-import { startE2bServer } from "./e2b/start.ts";
+import type { GatewayAddOn, GatewayDeps } from "./add-on.ts";
 import { parseFlags } from "./flags.ts";
-import { type GatewayOptions, startGateway } from "./gateway.ts";
-import { startPortServer } from "./ports/start.ts";
+import { startGateway } from "./gateway.ts";
 import { publishCa } from "./publish-ca.ts";
 import type { GatewayServer } from "./server.ts";
 import { DeliveryMonitor } from "./webhooks/monitor.ts";
@@ -19,8 +17,11 @@ import { DeliveryMonitor } from "./webhooks/monitor.ts";
 /**
  * `kruntimes gateway` serves functions, sessions and tasks to programs outside the cluster. All replicas are active.
  */
-export async function main(args: readonly string[]): Promise<void> {
-  const flags = parseFlags(args);
+export async function main(args: readonly string[], addOns: readonly GatewayAddOn[]): Promise<void> {
+  const flags = parseFlags(
+    args,
+    addOns.flatMap(({ flagNames = [] }) => flagNames),
+  );
   const component = await servingComponent("gateway", flags);
   const { ports, access, shutdown, pod: replica } = component;
   const { clock, logger } = ports;
@@ -34,21 +35,10 @@ export async function main(args: readonly string[]): Promise<void> {
 
   const { installation } = flags;
   const link = tlsLink({ client, ...ports, installation, caller: "gateway", replica, signal: shutdown });
-  const router = new FunctionRouter({ ...ports, client, link, installation, replica });
-  const deliveryMonitor = new DeliveryMonitor(ports);
-  let gateway: GatewayServer | undefined;
-  const probes = await component.serveProbes({
-    notReady: () => (gateway === undefined ? "the list of ready functions has not synced yet" : undefined),
-    metrics: () => [
-      ...router.metrics.collect(),
-      deliveryMonitor.metric("gateway"),
-      single("kruntimes_gateway_requests", "gauge", "Number of requests in progress.", gateway?.requestsInFlight ?? 0),
-    ],
-  });
-  await router.start();
-  const portServer =
-    flags.portServer && (await startPortServer(flags.portServer, { ...ports, client, link }, shutdown));
-  const auth: Pick<GatewayOptions, "authenticate" | "connectAs"> = {
+  const deps: GatewayDeps = {
+    ...ports,
+    client,
+    link,
     authenticate: tokenReviews(client.transport),
     connectAs: (token) =>
       httpTransport({
@@ -62,25 +52,36 @@ export async function main(args: readonly string[]): Promise<void> {
         },
       }),
   };
-  const e2bServer = flags.e2b && (await startE2bServer(flags.e2b, { ...ports, ...auth, client, link }, shutdown));
+  const instances = addOns.map((addOn) =>
+    addOn.create({ ...deps, installation, replica, shutdownSignal: shutdown }, flags.addOnFlags),
+  );
+
+  const deliveryMonitor = new DeliveryMonitor(ports);
+  let gateway: GatewayServer | undefined;
+  const probes = await component.serveProbes({
+    notReady: () => (gateway === undefined ? "the list of ready functions has not synced yet" : undefined),
+    metrics: () => [
+      ...instances.flatMap((instance) => instance.metrics?.() ?? []),
+      deliveryMonitor.metric("gateway"),
+      single("kruntimes_gateway_requests", "gauge", "Number of requests in progress.", gateway?.requestsInFlight ?? 0),
+    ],
+  });
+  for (const instance of instances) await instance.start?.();
+
   const running = await startGateway({
-    ...ports,
-    client,
-    link,
-    router,
+    ...deps,
+    addOnRoutes: instances.flatMap(({ routes }) => routes ?? []),
     lingerMs,
-    ...auth,
     port: flags.port,
     host: allAddresses,
     pair: component.initialPair,
     allowedOrigins: flags.allowedOrigins,
     deliveryLimits: flags.deliveryLimits,
     deliveryMonitor,
-    portSite: portServer?.site,
   });
   gateway = running;
   await component.untilShutdown(running, probes);
-  await Promise.all([running.close(), portServer?.close(), e2bServer?.close(), probes.close()]);
-  await router.close();
+  await Promise.all([running.close(), ...instances.map((instance) => instance.drain?.()), probes.close()]);
+  await Promise.all(instances.map((instance) => instance.close?.()));
   process.exit(0);
 }

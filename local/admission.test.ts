@@ -12,6 +12,7 @@ import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { webhookAddOns } from "#test/support/admission.ts";
 import { childMeta } from "#workflows/children/meta.ts";
 import { childWorkspace } from "#workflows/children/workspace.ts";
 import { localAdmission, localMutation } from "./admission.ts";
@@ -23,7 +24,7 @@ function arrange() {
   const clock = new VirtualClock();
   const api = createApiServer({
     crds: platformCrds(),
-    admission: [localAdmission(() => client, clock)],
+    admission: [localAdmission(() => client, clock, webhookAddOns)],
     mutation: localMutation(() => client, clock),
     clock,
     random: seededRandom(1),

@@ -5,7 +5,7 @@ import type { KubeObject } from "#api/meta.ts";
 import type { AdmissionRequest, AdmissionRule, MutationRule, UserInfo, Violation } from "#apiserver/index.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Clock } from "#system/ports.ts";
-import type { Review } from "#webhook/check.ts";
+import type { Review, WebhookAddOn } from "#webhook/check.ts";
 import { isPlainJobWorkspace } from "#webhook/job-workspace.ts";
 import { liveLookups } from "#webhook/lookups.ts";
 import { recordIdentity } from "#webhook/mutate.ts";
@@ -24,9 +24,10 @@ import { controllerUser, systemUser, tokenUser } from "./identities.ts";
 export function localAdmission(
   client: () => Client,
   clock: Clock,
+  addOns: readonly WebhookAddOn[],
   identify: (user: UserInfo | undefined) => UserInfo = (user) => user ?? systemUser,
 ): AdmissionRule {
-  const deps = { lookups: liveLookups(client, clock), controller: controllerUser.username };
+  const deps = { lookups: liveLookups(client, clock), controller: controllerUser.username, addOns };
   return (request) => {
     const { operation, kind, subresource, namespace, object, oldObject, userInfo } = request;
     // Avoid a promise when there is nothing to check, because most writes are status updates.
@@ -54,13 +55,14 @@ export async function admissionWarnings(
   object: KubeObject,
   client: Client,
   clock: Clock,
+  addOns: readonly WebhookAddOn[],
 ): Promise<readonly Warning[]> {
   if (!isKind(kind)) return [];
 
   const { namespace = "default" } = object.metadata;
   const request: Review = { operation: "CREATE", kind, namespace, object, requester: systemUser };
   const controller = controllerUser.username;
-  const verdict = await review(request, { lookups: liveLookups(() => client, clock), controller });
+  const verdict = await review(request, { lookups: liveLookups(() => client, clock), controller, addOns });
   return [...recordIdentity(request, controller).warnings, ...(verdict.kind === "admitted" ? verdict.warnings : [])];
 }
 

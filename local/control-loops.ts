@@ -1,4 +1,5 @@
 /** Starts the components of a local cluster that watch objects and act on them. */
+import { loadAddOns } from "#add-ons/index.ts";
 import type { Archive } from "#archive/port.ts";
 import { type ControllerSettings, createControllers } from "#controllers/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";
@@ -53,6 +54,7 @@ export async function startControlLoops(
   const controllers = createControllers(
     { ...deps, client: served.controllerClient, recorder, archive },
     {
+      addOns: await loadAddOns("controller"),
       pool: {
         ...options.pool,
         image: platformImage,

@@ -1,40 +1,25 @@
-import { createHmac } from "node:crypto";
+import type { LocalInstance } from "#add-ons/local.ts";
 import type { AgentLink } from "#agent-link/port.ts";
-import type { PortSite } from "#agent-link/port-urls.ts";
 import { gatewayAddress } from "#api/gateway/api.ts";
 import type { UserInfo } from "#apiserver/index.ts";
-import type { SandboxSettings } from "#gateway/e2b/sandbox.ts";
-import { serveE2b } from "#gateway/e2b/server.ts";
 import { type GatewayOptions, startGateway } from "#gateway/gateway.ts";
 import { serveReceiver } from "#gateway/webhooks/receiver.ts";
 import { configMaps, secrets } from "#kube/builtin.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client, KubeDeps } from "#kube/resource.ts";
-import type { FunctionRouter } from "#serving/functions/router.ts";
 import { tokenUser } from "./identities.ts";
 import type { Credentials } from "./state/credentials.ts";
 
 /**
- * A Runtime without `isolatedPods` may allow only one isolated Pod. The machine's users can reach all ports directly
- * anyway.
- */
-const e2bSettings: SandboxSettings = {
-  isolation: "IfConfigured",
-  publicPorts: true,
-  templates: new Map(Object.entries({ base: "python", "code-interpreter-v1": "python" })),
-};
-
-/**
  * Starts the gateway of a local cluster. It is only reachable from this machine, and uses the API server's token and
- * certificate. Its E2B-compatible API speaks plain HTTP, because E2B's Python SDK rejects a self-signed certificate.
+ * certificate.
  */
 export async function startLocalGateway(
   deps: KubeDeps & {
     readonly link: AgentLink;
-    readonly router: FunctionRouter;
+    readonly addOns: readonly LocalInstance[];
     readonly credentials: Credentials;
-    readonly portSite: PortSite;
     /** The URL of the API server. */
     readonly url: string;
     readonly authorized: (authorization: string) => boolean;
@@ -53,18 +38,13 @@ export async function startLocalGateway(
         credentials: async () => ({ headers: { authorization: `Bearer ${token}` } }),
       }),
     host: "127.0.0.1",
+    addOnRoutes: deps.addOns.flatMap(({ gatewayRoutes }) => gatewayRoutes ?? []),
   };
   await using started = new AsyncDisposableStack();
   const server = await startOnPreviousPort(existing?.data?.url, (port) =>
     startGateway({ ...common, port, pair: credentials }),
   );
   started.defer(() => server.close());
-  const key = createHmac("sha256", credentials.token).update("E2B tokens").digest();
-  const base = (port: number) => new URL(`http://localhost:${port}`);
-  const e2b = await startOnPreviousPort(existing?.data?.["e2b.url"], (port) =>
-    serveE2b({ ...common, port, key, base, settings: e2bSettings }),
-  );
-  started.defer(() => e2b.close());
   const receiver = await startOnPreviousPort(existing?.data?.["receiver.url"], (port) =>
     serveReceiver(
       { ...deps, acceptToken: true, secretOf: (...names) => webhookSecret(client, ...names) },
@@ -72,18 +52,24 @@ export async function startLocalGateway(
     ),
   );
   started.defer(() => receiver.close());
-  const data = {
+  const data: Record<string, string> = {
     url: `https://127.0.0.1:${server.port}`,
     "ca.crt": credentials.cert,
     "receiver.url": `http://127.0.0.1:${receiver.port}`,
-    "e2b.url": `http://127.0.0.1:${e2b.port}`,
-    "e2b.domain": base(e2b.port).host,
   };
+  const ports = [server.port, receiver.port];
+  for (const { name, listen, address } of deps.addOns.flatMap((addOn) => addOn.server ?? [])) {
+    const other = await startOnPreviousPort(existing?.data?.[`${name}.url`], (port) => listen({ ...common, port }));
+    started.defer(() => other.close());
+    ports.push(other.port);
+    for (const [key, value] of Object.entries(address(other.port))) data[`${name}.${key}`] = value;
+  }
+
   if (existing === undefined) await client.of(configMaps).create({ metadata: { ...gatewayAddress }, data });
   else await client.of(configMaps).update({ ...existing, data });
 
   const servers = started.move();
-  return { ports: [server.port, e2b.port, receiver.port], close: () => servers.disposeAsync() };
+  return { ports, close: () => servers.disposeAsync() };
 }
 
 /** A local cluster has no Helm values, so its receiver starts the Workflows that have a key in this Secret. */

@@ -1,8 +1,9 @@
 /** Serves everything that clients and agents call on a local cluster: the API server, its extensions and the gateway. */
+import { loadAddOns, loadDialects } from "#add-ons/index.ts";
+import type { LocalInstance } from "#add-ons/local.ts";
 import { socketLink } from "#agent-link/links.ts";
-import { SessionRelay } from "#agent-link/session-relay.ts";
 import { artifactsRoot } from "#api/artifacts/download-api.ts";
-import { functionsRoot } from "#api/functions/api.ts";
+import { uploadsRoot } from "#api/artifacts/upload-api.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { withExtensions } from "#apiserver/extensions.ts";
 import { bearerCheck } from "#apiserver/http/bearer.ts";
@@ -16,17 +17,15 @@ import { withArchive } from "#clients/archive-client.ts";
 import { createClient } from "#clients/client.ts";
 import { ArchiveReader } from "#extension-api/archive/reader.ts";
 import { artifactApi } from "#extension-api/artifacts/routes.ts";
-import { functionApi } from "#extension-api/functions/routes.ts";
-import { groups } from "#extension-api/groups.ts";
 import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
 import type { BasePorts } from "#system/ports.ts";
 import { localAdmission, localMutation } from "./admission.ts";
 import { localArchiveApi } from "./archive-api.ts";
 import { directRoutes } from "./direct-routes.ts";
-import { startLocalRouter } from "./functions.ts";
 import { startLocalGateway } from "./gateway.ts";
 import { controllerUser, tokenUser } from "./identities.ts";
+import { serveJsonApi, uploadApi } from "./json-apis.ts";
 import { localLogs } from "./logs/index.ts";
 import { localPodLogs } from "./logs/pod-log.ts";
 import { FileLines } from "./node/file-lines.ts";
@@ -34,11 +33,7 @@ import type { NodeLayout } from "./node/layout.ts";
 import { nodeLayout } from "./node/layout.ts";
 import { PodLogs } from "./node/pod-logs.ts";
 import { openSocketRoot } from "./node/socket-root.ts";
-import { localResults } from "./results.ts";
-import { localPortUrls, serveLocalPorts } from "./session-ports.ts";
-import { sessionUpgrades } from "./session-upgrades.ts";
 import type { ClusterState, RunningServers } from "./state/state.ts";
-import { localUploads } from "./uploads.ts";
 
 export interface ApiOptions extends BasePorts {
   /** The directory for all files of the cluster. It must exist, and no other process may use it. */
@@ -68,6 +63,7 @@ export async function serveApi(
 ): Promise<ServedApi> {
   const { clock, random, logger, onExchange } = options;
   const { credentials } = state;
+  const [webhookAddOns, localAddOns] = await Promise.all([loadAddOns("webhook"), loadAddOns("local"), loadDialects()]);
 
   // 1. Create the API server. Admission reads through the client, so the client finds its server only when it is called.
   const client = createClient(
@@ -75,7 +71,7 @@ export async function serveApi(
   );
   const api = createApiServer({
     crds: platformCrds(),
-    admission: [localAdmission(() => client, clock)],
+    admission: [localAdmission(() => client, clock, webhookAddOns)],
     mutation: localMutation(() => client, clock),
     storage: state.storage,
     clock,
@@ -93,15 +89,17 @@ export async function serveApi(
   cleanup.defer(() => logs.releaseBelow(layout.pods));
   const deps = { client, clock, random, logger };
   const link = socketLink((podUid) => layout.serviceSocket(podUid));
-  const portServer = await serveLocalPorts({ ...deps, link }, credentials.token);
-  cleanup.defer(() => portServer.close());
   const reader = archive && new ArchiveReader(archive, deps);
   const clientWithArchive = reader === undefined ? client : withArchive(client, reader.get);
+  const authorized = bearerCheck(credentials.token);
+  const addOnDeps = { ...deps, clientWithArchive, link, token: credentials.token, user: tokenUser, authorized };
+  const addOns: LocalInstance[] = [];
+  for (const create of localAddOns) addOns.push(await create(addOnDeps, cleanup));
+  const addOnApis = addOns.flatMap(({ apis = {} }) => Object.entries(apis));
   const extensions = {
-    ...localPortUrls({ ...deps, portSite: portServer.site }, groups.sessions.discovery),
-    ...localLogs({ ...deps, client: clientWithArchive, layout, logs, link }),
-    ...localUploads({ ...deps, link }, groups.uploads.discovery),
-    ...localResults({ ...deps, client: clientWithArchive, link }),
+    ...Object.fromEntries(addOnApis.map(([root, api]) => [root, serveJsonApi(api)])),
+    ...localLogs({ ...deps, client: clientWithArchive, layout, logs, link, addOns }),
+    [uploadsRoot]: serveJsonApi(uploadApi({ ...deps, link })),
     ...(reader && localArchiveApi(reader, clock)),
   };
 
@@ -113,7 +111,6 @@ export async function serveApi(
   const controllerClient = createClient(memoryTransport(ofController, clock));
 
   // 4. Serve other processes over HTTP.
-  const authorized = bearerCheck(credentials.token);
   const front = createFront({
     api,
     clock,
@@ -123,15 +120,14 @@ export async function serveApi(
     extensions,
     podLog: localPodLogs({ client, clock, layout, logs }),
   });
-  const upgrades = sessionUpgrades(new SessionRelay(client, link), authorized);
-  const router = await startLocalRouter({ ...deps, link });
-  cleanup.defer(() => router.close());
+  for (const addOn of addOns) await addOn.start?.();
+  const [upgrades] = addOns.flatMap((addOn) => addOn.upgrades ?? []);
   const direct = await directRoutes({
-    [functionsRoot]: functionApi({ ...deps, router, requesterOf: () => tokenUser }),
+    ...Object.fromEntries(addOns.flatMap(({ streamingApis = {} }) => Object.entries(streamingApis))),
     [artifactsRoot]: artifactApi({ ...deps, link, userOf: () => undefined }),
   });
   const endpoint = await state.serve(onExchange === undefined ? front : recordHttp(front, onExchange), {
-    upgrades,
+    ...(upgrades && { upgrades }),
     direct,
   });
   cleanup.defer(() => endpoint.close());
@@ -140,14 +136,13 @@ export async function serveApi(
   const gateway = await startLocalGateway({
     ...deps,
     link,
-    router,
+    addOns,
     credentials,
     authorized,
     url: endpoint.url,
-    portSite: portServer.site,
   });
   cleanup.defer(() => gateway.close());
 
-  const reservedPorts = [new URL(endpoint.url).port, ...gateway.ports, portServer.port];
+  const reservedPorts = [new URL(endpoint.url).port, ...gateway.ports, ...addOns.flatMap(({ ports = [] }) => ports)];
   return { api, client, controllerClient, endpoint, reservedPorts, layout, logs };
 }

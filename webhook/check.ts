@@ -24,6 +24,14 @@ export interface ReviewDeps {
   readonly controller: string;
 }
 
+/** What an add-on contributes to admission. */
+export interface WebhookAddOn {
+  /** These checks run together with the core's checks of the same kind. */
+  readonly checks: Partial<Record<Kind, Check<never>>>;
+  /** Rejects a Run that claims an owner, unless the controller has sent it. This check runs before all others. */
+  checkRunOwner?(request: Review, controller: string): Verdict;
+}
+
 /** An admission rule that needs the requester, other objects or the workflow compiler. */
 export type Check<T extends KubeObject> = (request: Review<T>, deps: ReviewDeps) => Promise<Verdict>;
 

@@ -3,9 +3,9 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { review } from "#test/support/admission.ts";
 import type { Review } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
-import { review } from "./review.ts";
 import { lookups } from "./testing/objects.ts";
 
 const metadata = { uid: "uid", name: "greet" };

@@ -1,4 +1,5 @@
 /** For any request and any API server response, access to a workspace requires an explicit allow. */
+
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createClient } from "#clients/client.ts";
@@ -6,6 +7,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { webhookAddOns } from "#test/support/admission.ts";
 import { createHandler } from "./handler.ts";
 import { liveLookups } from "./lookups.ts";
 import { type Child, childMeta, controller, owner, run, workspace } from "./testing/objects.ts";
@@ -19,7 +21,13 @@ function webhook(respond: (path: string) => unknown) {
   };
 
   const client = createClient(memoryTransport({ handle, watch }, clock));
-  return createHandler({ lookups: liveLookups(() => client, clock), controller, clock, logger: silentLogger });
+  return createHandler({
+    addOns: webhookAddOns,
+    lookups: liveLookups(() => client, clock),
+    controller,
+    clock,
+    logger: silentLogger,
+  });
 }
 
 const notFound = () => {

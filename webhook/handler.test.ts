@@ -8,6 +8,7 @@ import { FakeApi } from "#kube/testing/fake-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { webhookAddOns } from "#test/support/admission.ts";
 import { createHandler } from "./handler.ts";
 import { liveLookups } from "./lookups.ts";
 import { controller } from "./testing/objects.ts";
@@ -27,7 +28,13 @@ function arrange() {
     watch: (request) => api.watch(request),
   };
   const client = createClient(memoryTransport(reviewingApi, clock));
-  const handler = createHandler({ lookups: liveLookups(() => client, clock), controller, clock, logger: silentLogger });
+  const handler = createHandler({
+    addOns: webhookAddOns,
+    lookups: liveLookups(() => client, clock),
+    controller,
+    clock,
+    logger: silentLogger,
+  });
   const send = async (body: unknown) => {
     const { status, body: text } = await handler.handle({
       body: typeof body === "string" ? body : JSON.stringify(body),

@@ -11,12 +11,11 @@ import {
   responseTo,
   type Subject,
 } from "./admission-review.ts";
-import type { ReviewDeps } from "./check.ts";
-import { review } from "./review.ts";
+import { type AdmissionDeps, review } from "./review.ts";
 import { schemaError } from "./schema-error.ts";
 import { admitted, type Verdict } from "./verdict.ts";
 
-export interface HandlerDeps extends ReviewDeps {
+export interface HandlerDeps extends AdmissionDeps {
   readonly clock: Clock;
   readonly logger: Logger;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { review } from "./review.ts";
+import { review } from "#test/support/admission.ts";
 import { controller, lookups } from "./testing/objects.ts";
 
 type Fields = WorkflowRunSpec & { readonly wasResumed?: true };

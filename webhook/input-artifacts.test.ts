@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { review } from "#test/support/admission.ts";
 import type { Review } from "./check.ts";
-import { review } from "./review.ts";
 import { childMeta, controller, lookups } from "./testing/objects.ts";
 
 const inputs = { data: { driver: "Filesystem", location: { filesystem: { path: "runs/other/artifacts/a" } } } };

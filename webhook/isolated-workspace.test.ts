@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import { review } from "#test/support/admission.ts";
 import type { Lookups } from "./lookups.ts";
-import { review } from "./review.ts";
 import { controller, lookups } from "./testing/objects.ts";
 
 const denied: Lookups["mayStart"] = async (_user, _namespace, resource) =>

@@ -4,6 +4,7 @@ import { serveBuffering } from "#process/buffering-server.ts";
 import type { CertificateUse } from "#process/certificate-expiry.ts";
 import { servingComponent } from "#process/serving-component.ts";
 import { prepareSnapshotSchema } from "#workflows/templates/snapshot.ts";
+import type { WebhookAddOn } from "./check.ts";
 import { parseFlags } from "./flags.ts";
 import { createHandler } from "./handler.ts";
 import { liveLookups } from "./lookups.ts";
@@ -32,7 +33,7 @@ const retireMs = 5000;
 const certificateUse: CertificateUse = { of: "the admission webhook", without: "nothing can be created" };
 
 /** `kruntimes webhook`: rejects invalid objects before they are stored. All replicas are active. */
-export async function main(args: readonly string[]): Promise<void> {
+export async function main(args: readonly string[], addOns: readonly WebhookAddOn[]): Promise<void> {
   const flags = parseFlags(args);
   const component = await servingComponent("webhook", flags);
   const { ports, access } = component;
@@ -44,7 +45,7 @@ export async function main(args: readonly string[]): Promise<void> {
   prepareTrialSchemas();
   prepareSubmittedSchema();
 
-  const deps = { lookups: liveLookups(() => client, clock), controller: flags.controller };
+  const deps = { lookups: liveLookups(() => client, clock), controller: flags.controller, addOns };
   const handler = createHandler({ ...deps, clock, logger });
   const reviews = await serveBuffering({
     port: flags.port,

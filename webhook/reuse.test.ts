@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { review } from "#test/support/admission.ts";
 import type { Review } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
 import { completeReuse } from "./reuse.ts";
-import { review } from "./review.ts";
 import { childMeta, controller, lookups } from "./testing/objects.ts";
 
 const workflowRef = { name: "sales" };

@@ -3,8 +3,8 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { review } from "#test/support/admission.ts";
 import type { Review } from "./check.ts";
-import { review } from "./review.ts";
 import { controller, lookups } from "./testing/objects.ts";
 import { warningText } from "./verdict.ts";
 

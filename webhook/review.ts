@@ -1,12 +1,9 @@
 /** Assembles admission from the checks of the core and the add-ons. */
 
 import type { Kind } from "#api/crd/kinds.ts";
-import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { validateCreate, validateUpdate } from "#api/validation/index.ts";
-import { checkBatch, checkChunkOwner } from "./batch.ts";
-import { allOf, type Check, onCreate, type Review, type ReviewDeps } from "./check.ts";
-import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
+import { allOf, type Check, onCreate, type Review, type ReviewDeps, type WebhookAddOn } from "./check.ts";
 import { warnOfInertFields } from "./inert-fields.ts";
 import { checkRetryArtifacts, checkRunArtifacts } from "./input-artifacts.ts";
 import { checkIsolatedWorkspace } from "./isolated-workspace.ts";
@@ -15,10 +12,9 @@ import { checkRestored } from "./restored.ts";
 import { checkReuse } from "./reuse.ts";
 import { checkRuntime } from "./run-runtime.ts";
 import { checkRestore, checkSave } from "./saved-workspace.ts";
-import { checkSnapshot } from "./session-snapshot.ts";
 import { checkSubmittedSources, checkWorkflowSource } from "./source-reference.ts";
 import { checkStoreChange } from "./store-change.ts";
-import { admitted, type Verdict, verdictOf } from "./verdict.ts";
+import { type Verdict, verdictOf } from "./verdict.ts";
 import { checkWorkflowAction } from "./workflow-action.ts";
 import { checkWorkflowRun } from "./workflow-run.ts";
 import { checkAction, checkWorkflow } from "./workflow-template.ts";
@@ -26,10 +22,8 @@ import { checkWorkspace } from "./workspace-permission.ts";
 
 /** The kinds that need more than the rules in `api/validation/`. Immutable references are checked only on creation. */
 const checks: Partial<Record<Kind, Check<never>>> = {
-  Run: onCreate<Run>(checkWorkspace, checkSnapshot, checkRuntime, checkNameClash, checkLostInputs),
+  Run: onCreate<Run>(checkWorkspace, checkRuntime, checkLostInputs),
   Runtime: checkStoreChange,
-  Function: checkFunction,
-  Batch: onCreate<Batch>(checkBatch, checkLostInputs),
   PersistentWorkspace: (request: Review<never>, deps) =>
     (request.operation === "UPDATE" ? checkSave : onCreate(checkIsolatedWorkspace, checkRestore))(request, deps),
   Workflow: allOf(checkWorkflowSource, checkWorkflow),
@@ -41,10 +35,15 @@ const checks: Partial<Record<Kind, Check<never>>> = {
   WorkflowAction: onCreate(checkRetryArtifacts, checkLostRetryInputs, checkWorkflowAction),
 };
 
+export interface AdmissionDeps extends ReviewDeps {
+  readonly addOns: readonly WebhookAddOn[];
+}
+
 /** Decides a request. The object itself is validated first, because an invalid object needs no lookups. */
-export async function review(request: Review, deps: ReviewDeps): Promise<Verdict> {
+export async function review(request: Review, deps: AdmissionDeps): Promise<Verdict> {
   const { operation, kind, object, oldObject } = request;
-  for (const checkOrigin of kind === "Run" ? [checkRestored, checkReplicaOwner, checkChunkOwner] : [checkRestored]) {
+  const ownerChecks = kind === "Run" ? deps.addOns.flatMap(({ checkRunOwner }) => checkRunOwner ?? []) : [];
+  for (const checkOrigin of [checkRestored, ...ownerChecks]) {
     const verdict = checkOrigin(request, deps.controller);
     if (verdict.kind !== "admitted") return verdict;
   }
@@ -56,6 +55,8 @@ export async function review(request: Review, deps: ReviewDeps): Promise<Verdict
   const errors =
     operation === "UPDATE" && oldObject ? validateUpdate(kind, oldObject, object) : validateCreate(kind, object);
   if (errors.length > 0) return verdictOf(errors);
+
+  const ofKind = [checks, ...deps.addOns.map((addOn) => addOn.checks)].flatMap((byKind) => byKind[kind] ?? []);
   // The object has passed its schema, so it has the type of its kind.
-  return checks[kind]?.(request as Review<never>, deps) ?? admitted;
+  return allOf(...ofKind)(request as Review<never>, deps);
 }

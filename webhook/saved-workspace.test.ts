@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
+import { review } from "#test/support/admission.ts";
 import type { Lookups } from "./lookups.ts";
-import { review } from "./review.ts";
 import { childMeta, controller, lookups, owner, workspace } from "./testing/objects.ts";
 
 const archive = `save.1@sha256:${"0".repeat(64)}`;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
+import { review } from "#test/support/admission.ts";
 import type { Lookups } from "./lookups.ts";
-import { review } from "./review.ts";
 import { controller, lookups } from "./testing/objects.ts";
 
 const workflow = (name: string, job: JobSpec, on?: object): Workflow => ({

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { SessionSnapshot } from "#api/kinds/session-snapshot.ts";
+import { review } from "#test/support/admission.ts";
 import type { Lookups } from "./lookups.ts";
-import { review } from "./review.ts";
 import { lookups } from "./testing/objects.ts";
 
 const metadata = { name: "a", namespace: "team", uid: "uid", resourceVersion: "1" };

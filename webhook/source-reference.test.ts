@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { review } from "#test/support/admission.ts";
 import type { Review } from "./check.ts";
-import { review } from "./review.ts";
 import { controller, lookups } from "./testing/objects.ts";
 
 const metadata = { name: "ci", uid: "a" };

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { review } from "./review.ts";
+import { review } from "#test/support/admission.ts";
 import { controller, lookups } from "./testing/objects.ts";
 
 const runtimeWith = (s3: { bucket: string; credentialsSecretName?: string }): Runtime => ({

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { review } from "./review.ts";
+import { review } from "#test/support/admission.ts";
 import { controller, lookups } from "./testing/objects.ts";
 
 const jobs = "jobs: {a: {runs-on: b, steps: [{run: x}]}}";

@@ -4,9 +4,9 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { withUid } from "#kube/testing/with-uid.ts";
+import { review } from "#test/support/admission.ts";
 import { buildTemplateSnapshot } from "#workflows/templates/snapshot.ts";
 import type { Lookups } from "./lookups.ts";
-import { review } from "./review.ts";
 import { childMeta, controller, lookups } from "./testing/objects.ts";
 
 const workflow: Workflow = {

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { review } from "#test/support/admission.ts";
 import { finish, type Work } from "#util/work.ts";
 import { usageWarnings } from "./live-templates.ts";
-import { review } from "./review.ts";
 import { controller, lookups as noLookups } from "./testing/objects.ts";
 import { compileWorkflowRun } from "./workflow-run.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
+import { review } from "#test/support/admission.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 import type { Lookups } from "./lookups.ts";
-import { review } from "./review.ts";
 import { lookups } from "./testing/objects.ts";
 
 const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };

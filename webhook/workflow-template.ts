@@ -1,9 +1,9 @@
 /** The admission rules for Workflows and Actions. */
 
+import { importedFrom } from "#api/github/repository.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { FieldError } from "#api/kubernetes/field-error.ts";
 import { jsonEqual } from "#util/json.ts";
-import { importedFrom } from "#workflows/compile/dialects.ts";
 import { compilingAction, findingErrors } from "#workflows/compile/workflow.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
 import { changedByYaml } from "#workflows/warnings/changed-by-yaml.ts";

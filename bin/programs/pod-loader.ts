@@ -9,7 +9,7 @@ type Start = (args: readonly string[]) => Promise<void>;
 const load = (name: string) =>
   chunkLoader(`${import.meta.dirname}/${name}`)("./main.cjs") as { start: Start; main: Start };
 
-/** Replaces `runtime/agent/start.ts`. */
+/** Replaces `agent.ts`. */
 export const start: Start = (args) => load("agent").start(args);
 
 /** Replaces `runtime/executor/command.ts`. */

@@ -15,7 +15,7 @@ const servers: Record<string, NonNullable<RuntimeSpec["server"]>> = {
 
 async function warningFor(file: string, script: string, name: string): Promise<string> {
   const { env, err } = fakeEnvironment();
-  const { client, close } = validationServer(env.clock, env.random);
+  const { client, close } = await validationServer(env.clock, env.random);
   const namespace = "default";
   const server = servers[name];
   const template = { spec: { containers: [{ name: "runtime", image: "debian" }] } };

@@ -1,4 +1,5 @@
 /** `krt workflow retry --dry-run` makes the controller's decision locally, so it only needs to read. */
+import { loadDialects } from "#add-ons/index.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { ActionError } from "#sdk/workflows/action-request.ts";
 import { previewRetry, previewSkip } from "#workflows/actions/preview-retry.ts";
@@ -15,6 +16,8 @@ export async function dryRunRetry(
   { retry = {}, skip }: Partial<WorkflowActionSpec>,
   cluster: ClusterContext,
 ): Promise<string> {
+  await loadDialects();
+
   const target = await readRetryTarget(name, retry, cluster);
   const now = cluster.env.clock.now();
   const { outcome, reason, message = "" } = skip ? previewSkip(target, skip, now) : previewRetry(target, retry, now);

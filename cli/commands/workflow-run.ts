@@ -229,7 +229,7 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
       ? undefined
       : await (await import("../reuse/from-files.ts")).reusingPlan(selected, { ...flags, reuse }, cluster);
   const plan = withParallelism(withInputs(reusing?.plan ?? selected, flags.set ?? {}, uploads), flags.parallelism);
-  if (flags.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, flags.matrix);
+  if (flags.matrix !== undefined) await (await import("../github/check-matrix.ts")).checkMatrix(plan, flags.matrix);
 
   for (const { object, manifest } of plan.executions) {
     await requireRuntimesOf(object, ` of ${nameOf(manifest)}`, manifests, cluster);

@@ -1,5 +1,6 @@
 /** Compiles the stored definitions in krt, so that a new krt shows what an upgrade of the cluster would reject. */
 
+import { loadDialects } from "#add-ons/index.ts";
 import { formatFieldError } from "#api/kubernetes/field-error.ts";
 import { type KubeObject, keyOf, objectKey } from "#api/meta.ts";
 import { actions, workflows } from "#api/resources.ts";
@@ -13,6 +14,8 @@ import { allRuntimes } from "./work.ts";
 const byKey = <T extends KubeObject>(objects: readonly T[]) => new Map(objects.map((each) => [keyOf(each), each]));
 
 export const storedWorkflows: Check = async (context) => {
+  await loadDialects();
+
   const { client, only: namespace, version } = context;
   const workflowsByKey = byKey((await listAll(client.of(workflows), { namespace })).items);
   const actionsByKey = byKey((await listAll(client.of(actions), { namespace })).items);

@@ -1,3 +1,4 @@
+import { loadDialects } from "#add-ons/index.ts";
 import { excludedByFilter } from "#workflows/github/plan/placement.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
@@ -13,7 +14,9 @@ const withCalled = (job: Prediction): Prediction[] => [job, ...(job.called ?? []
  *
  * @throws CliError
  */
-export function checkMatrix(plan: Plan, filter: Readonly<Record<string, readonly string[]>>): void {
+export async function checkMatrix(plan: Plan, filter: Readonly<Record<string, readonly string[]>>): Promise<void> {
+  await loadDialects();
+
   const jobs = plan.executions.flatMap(({ kind, object }) => {
     const templates = templatesOfPlan(plan, object.metadata.namespace);
     // Other manifests have not been validated yet.

@@ -55,7 +55,7 @@ export async function lintManifests(
   manifests: readonly Manifest[],
   { clock, random }: Pick<Environment, "clock" | "random">,
 ): Promise<Finding[]> {
-  const server = validationServer(clock, random);
+  const server = await validationServer(clock, random);
   try {
     return await lint(manifests, server);
   } finally {

@@ -1,3 +1,4 @@
+import { loadAddOns, loadDialects } from "#add-ons/index.ts";
 import type { FieldError } from "#api/kubernetes/field-error.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { platformCrds } from "#apiserver/crds.ts";
@@ -17,17 +18,20 @@ export interface ValidationServer {
 }
 
 /** Creates an in-process API server with a cluster's schemas and admission rules, but no controllers. */
-export function validationServer(clock: Clock, random: Random): ValidationServer {
+export async function validationServer(clock: Clock, random: Random): Promise<ValidationServer> {
+  await loadDialects();
+  const addOns = await loadAddOns("webhook");
+
   const client = createClient(memoryTransport({ handle: (r) => api.handle(r), watch: (r) => api.watch(r) }, clock));
   const api = createApiServer({
     crds: platformCrds(),
-    admission: [withoutEarlierRuns(localAdmission(() => client, clock))],
+    admission: [withoutEarlierRuns(localAdmission(() => client, clock, addOns))],
     clock,
     random,
   });
   return {
     client,
-    warningsAbout: (kind, object) => admissionWarnings(kind, object, client, clock),
+    warningsAbout: (kind, object) => admissionWarnings(kind, object, client, clock, addOns),
     close: () => api.close(),
   };
 }

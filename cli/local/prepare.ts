@@ -72,7 +72,7 @@ export async function prepare(
   const ordered = withOnlyJobs(planOf(withReferencedSecrets(listing, secrets), requestedWorkflows), options.job);
   const uploads = options.upload && (await (await import("../inputs/uploads.ts")).readUploads(options.upload, env));
   const plan = withParallelism(withInputs(ordered, options.set, uploads), options.parallelism);
-  if (options.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, options.matrix);
+  if (options.matrix !== undefined) await (await import("../github/check-matrix.ts")).checkMatrix(plan, options.matrix);
   return plan;
 }
 

@@ -1,4 +1,5 @@
 /** `--list` and `--dry-run` of `krt local run`. */
+import { loadDialects } from "#add-ons/index.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { selectJobs } from "#sdk/definitions/select-jobs.ts";
 import { beforeUpload } from "#sdk/definitions/store.ts";
@@ -32,6 +33,8 @@ export function listLines(plan: Plan): string[] {
 
 /** Validates a plan as the cluster would, and describes what would run. @throws ManifestError or CliError */
 export async function dryRunLines(plan: Plan, env: Environment): Promise<string[]> {
+  await loadDialects();
+
   const started = plan.executions.map(({ kind, manifest, object }) =>
     kind === "Run" ? manifest : ({ ...manifest, resource: workflowRuns, object } as unknown as Manifest),
   );

@@ -8,6 +8,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { localAdmission } from "#local/admission.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { webhookAddOns } from "#test/support/admission.ts";
 import { joined, manifestsOf, problemsOf, run, runtime, workflow, workflowRun } from "../testing/manifests.ts";
 import { apply } from "./apply.ts";
 import { planOf } from "./plan.ts";
@@ -20,7 +21,7 @@ function setup() {
   const client = createClient(memoryTransport({ handle: (r) => api.handle(r), watch: (r) => api.watch(r) }, clock));
   const api = createApiServer({
     crds,
-    admission: [localAdmission(() => client, clock)],
+    admission: [localAdmission(() => client, clock, webhookAddOns)],
     clock,
     random: seededRandom(7),
   });

@@ -1,8 +1,8 @@
+import { importedFrom } from "#api/github/repository.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { isTemplate, isWork, isWorkflow } from "#sdk/definitions/definition.ts";
 import { createOrReplace } from "#sdk/definitions/store.ts";
-import { importedFrom } from "#workflows/compile/dialects.ts";
 import { CliError } from "../errors.ts";
 import { describeStored, type Store, type SubmitDeps, storeDefinitions, validateDefinitions } from "./definitions.ts";
 import { rankOf } from "./kinds.ts";

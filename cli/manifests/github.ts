@@ -1,6 +1,7 @@
 /** Reads GitHub workflow files, and the workflows that they call, as Workflows. */
 
 import { basename, isAbsolute, relative, resolve, sep } from "node:path";
+import { loadDialects } from "#add-ons/index.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
@@ -66,6 +67,8 @@ export async function readGithub(
   fileTexts: readonly (readonly [file: string, text: string])[],
   readContext: ReadContext,
 ): Promise<DialectFiles> {
+  await loadDialects();
+
   const reader = new Reader(readContext);
   const parsed = fileTexts.flatMap(([file, text]) => reader.parse(file, text) ?? []);
   const { jobs } = readContext.options;

@@ -1,4 +1,5 @@
 /** Validates `--job`, `--rerun` and `--keep` before anything is uploaded or stored. */
+import { loadDialects } from "#add-ons/index.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isForbidden } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -24,6 +25,8 @@ export async function checkSelection(
   context: Pick<ClientContext, "client" | "clock">,
   warn: (line: string) => void,
 ): Promise<void> {
+  await loadDialects();
+
   // A user needs no permission to read the Workflows and Actions that a run uses. The controller checks again.
   const compiled = await compileNewRun(run, context).catch((error: unknown) =>
     isForbidden(error) ? undefined : Promise.reject(error),

@@ -1,4 +1,5 @@
 /** Prints the plan of a run that krt does not follow, and the plan of a dry run. */
+import { loadDialects } from "#add-ons/index.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -44,6 +45,8 @@ export async function showPlan({ metadata }: WorkflowRun, cluster: ClusterContex
 
 /** @param run the run that the command would create */
 export async function showDryRun(run: WorkflowRun, earlier: WorkflowRun, cluster: ClusterContext): Promise<void> {
+  await loadDialects();
+
   const { env } = cluster;
   const { namespace = cluster.namespace } = run.metadata;
   const plan = await previewReuse(run, earlier, { ...cluster, namespace }, env.interrupted).catch(rethrowAsReuseError);

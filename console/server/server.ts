@@ -1,4 +1,5 @@
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
+import { loadDialects } from "#add-ons/index.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { contextOf, useKeyPair } from "#process/server-lifecycle.ts";
@@ -66,6 +67,8 @@ const maxConnections = 2000;
 
 /** Serves the console's page and its API. Every request to the cluster uses the viewer's permissions. */
 export async function serveConsole(options: ConsoleOptions): Promise<Console> {
+  await loadDialects();
+
   const { assets, clock, authenticator, logger, tls } = options;
   const secure = tls !== undefined;
   const app = Fastify({

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { loadAddOns } from "#add-ons/index.ts";
 import { archiveLease, identityAnnotations } from "#api/archive/identity.ts";
 import { sweepsWithoutArchive } from "#api/archive/references.ts";
 import { archiveFinalizer } from "#api/archive/state.ts";
@@ -22,6 +23,8 @@ import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { type ArchiveSettings, deletionTimeoutMs } from "./controller.ts";
 import { restoreNamespace } from "./restore-command.ts";
+
+const addOns = await loadAddOns("controller");
 
 let fixture: ActionFixture;
 let database: Archive;
@@ -68,6 +71,7 @@ async function start(settings: ArchiveSettings = {}, isEnabled = true, retention
   controllers = createControllers(
     { client, clock, logger, recorder, random: seededRandom(1), ...(isEnabled && { archive }) },
     {
+      addOns,
       pool: { image: "x", clusterUid: "c" },
       workflow: { workspaceTtlSeconds: 1 },
       actions: { ttlSeconds: 10 },

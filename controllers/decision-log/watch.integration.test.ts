@@ -1,4 +1,5 @@
 import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { loadAddOns } from "#add-ons/index.ts";
 import { functions, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
@@ -6,6 +7,8 @@ import { type ControllerSettings, createControllers } from "#controllers/index.t
 import { memoryLogger } from "#system/testing/memory-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
+
+const addOns = await loadAddOns("controller");
 
 let fixture: ActionFixture;
 let logger: ReturnType<typeof memoryLogger>;
@@ -31,6 +34,7 @@ async function start(settings: Partial<ControllerSettings> = {}, archive?: Archi
   const controllers = createControllers(
     { client, clock, logger, archive, random: seededRandom(1) },
     {
+      addOns,
       pool: { image: "x", clusterUid: "c" },
       workflow: { workspaceTtlSeconds: 10 },
       actions: { ttlSeconds: 30 },

@@ -1,33 +1,26 @@
 import { tlsLink } from "#agent-link/links.ts";
-import { SessionRelay } from "#agent-link/session-relay.ts";
 import { archiveFromEnv } from "#archive/from-env.ts";
 import { withArchive } from "#clients/archive-client.ts";
 import { createClient } from "#clients/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import type { CertificateUse } from "#process/certificate-expiry.ts";
-import { single } from "#process/metrics.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { servingComponent } from "#process/serving-component.ts";
-import { AccessControl } from "#serving/access/access.ts";
-import { FunctionRouter } from "#serving/functions/router.ts";
+import type { ExtensionApiAddOn } from "../add-on.ts";
 import { ArchiveReader } from "../archive/reader.ts";
 import { addArchiveRoutes } from "../archive/routes.ts";
 import { artifactApi } from "../artifacts/routes.ts";
-import { withPastReplicas } from "../functions/past-replicas.ts";
-import { functionApi } from "../functions/routes.ts";
 import { groups } from "../groups.ts";
 import { keptLogs } from "../kept-logs/kept-logs.ts";
 import { createLogService } from "../logs/service.ts";
 import { clusterRuns } from "../pod-logs/cluster-runs.ts";
 import { podLogs } from "../pod-logs/pod-logs.ts";
-import { addResultsRoutes } from "../results/routes.ts";
 import { addUploadRoutes } from "../uploads/routes.ts";
 import { Counters, streamMetrics } from "./exposition.ts";
 import { parseFlags } from "./flags.ts";
 import { serveApi } from "./https-server.ts";
 import { addLogRoutes } from "./log-routes.ts";
 import type { RequestHeaders } from "./request-header.ts";
-import { addPortUrlRoute, addSessionRoutes } from "./session-routes.ts";
 import { watchRequestHeaders } from "./watched-config.ts";
 
 const certificateUse: CertificateUse = {
@@ -36,8 +29,11 @@ const certificateUse: CertificateUse = {
 };
 
 /** `kruntimes run-extension-api`: serves the aggregated APIs. All replicas are active. */
-export async function main(args: readonly string[]): Promise<void> {
-  const flags = parseFlags(args);
+export async function main(args: readonly string[], addOns: readonly ExtensionApiAddOn[]): Promise<void> {
+  const flags = parseFlags(
+    args,
+    addOns.flatMap(({ flagNames = [] }) => flagNames),
+  );
   const component = await servingComponent("run-extension-api", flags);
   const { ports, access, shutdown, pod } = component;
   const { clock, logger } = ports;
@@ -50,31 +46,29 @@ export async function main(args: readonly string[]): Promise<void> {
   const logs = podLogs({ client, ...ports });
   const { installation } = flags;
   const link = tlsLink({ client, ...ports, installation, caller: "run-extension-api", replica: pod, signal: shutdown });
-  const sessions = new SessionRelay(client, link);
-  const router = new FunctionRouter({ ...ports, client, link, installation, replica: pod });
   const kept = installation && keptLogs({ client, clock, link });
   const archive = await archiveFromEnv(process.env);
   const reader = archive && new ArchiveReader(archive, { client, ...ports }, installation);
   const clientWithArchive = reader === undefined ? client : withArchive(client, reader.get);
-  const runs = withPastReplicas(clusterRuns({ client: clientWithArchive, ...ports }), { client, clock, link });
+  const instances = addOns.map((addOn) =>
+    addOn.create({ ...ports, client, clientWithArchive, link, installation, replica: pod }, flags.addOnFlags),
+  );
+  const runs = instances.reduce(
+    (found, instance) => instance.extendRuns?.(found) ?? found,
+    clusterRuns({ client: clientWithArchive, ...ports }),
+  );
   const service = createLogService({ clock, runs, logs, ...(kept && { kept }) });
   const probes = await component.serveProbes({
     notReady: () =>
       isReady ? undefined : "the aggregation layer's authentication configuration has not been loaded yet",
     metrics: () => [
       ...counters.metrics(),
-      ...router.metrics.collect(),
+      ...instances.flatMap((instance) => instance.metrics?.() ?? []),
       ...streamMetrics({ ...service.stats(), ...logs.stats() }),
-      single(
-        "kruntimes_run_extension_api_session_connections",
-        "gauge",
-        "Number of open session connections.",
-        sessions.connections,
-      ),
     ],
   });
 
-  await router.start();
+  for (const instance of instances) await instance.start?.();
   let requestHeaders = await watchRequestHeaders({ client, ...ports }, (next) => useRequestHeaders?.(next), shutdown);
   const api = await serveApi({
     port: flags.port,
@@ -84,24 +78,11 @@ export async function main(args: readonly string[]): Promise<void> {
     lingerMs,
     onResponse: (code) => counters.countResponse(code),
     routes: (app) => {
-      const checks = { access: new AccessControl({ transport: client.transport, clock }) };
-      addSessionRoutes(app, sessions, checks);
-      addPortUrlRoute(app, { client, clock, portSite: flags.portSite }, checks);
-      app.register(
-        functionApi({
-          ...ports,
-          client,
-          router,
-          requesterOf: ({ caller: { user, ...identity } }) => ({ username: user, ...identity }),
-          requestHeaders: () => requestHeaders,
-        }),
-      );
+      for (const instance of instances) instance.routes(app, () => requestHeaders);
       app.register(artifactApi({ client, clock, link, userOf: ({ caller }) => caller.user }));
       addUploadRoutes(app, { client, clock, link });
-      addResultsRoutes(app, { client: clientWithArchive, clock, link });
       addArchiveRoutes(app, reader, clock);
-      const documents = { ...groups.uploads.discovery, ...groups.results.discovery };
-      for (const [path, document] of Object.entries(documents)) app.get(path, () => document);
+      for (const [path, document] of Object.entries(groups.uploads.discovery)) app.get(path, () => document);
       addLogRoutes(app, {
         service,
         clock,
@@ -119,7 +100,12 @@ export async function main(args: readonly string[]): Promise<void> {
   isReady = true;
   const recorder = component.recordExpiry(certificateUse, client);
   await component.untilShutdown(api, probes);
-  await Promise.all([api.close(), probes.close(), recorder.close()]);
-  await router.close();
+  await Promise.all([
+    api.close(),
+    probes.close(),
+    recorder.close(),
+    ...instances.map((instance) => instance.drain?.()),
+  ]);
+  await Promise.all(instances.map((instance) => instance.close?.()));
   process.exit(0);
 }

@@ -1,7 +1,7 @@
+import type { LocalInstance } from "#add-ons/local.ts";
 import type { AgentLink } from "#agent-link/port.ts";
 import { logsRoot } from "#api/logs/api.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
-import { withPastReplicas } from "#extension-api/functions/past-replicas.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { createLogRoute } from "#extension-api/logs/route.ts";
 import { createLogService } from "#extension-api/logs/service.ts";
@@ -18,6 +18,7 @@ export function localLogs(
     readonly layout: NodeLayout;
     readonly logs: PodLogs;
     readonly link: AgentLink;
+    readonly addOns: readonly LocalInstance[];
   },
 ): Extensions {
   const logs = fileLogs({ ...deps, files: systemLogFiles });
@@ -25,7 +26,7 @@ export function localLogs(
     [logsRoot]: createLogRoute(
       createLogService({
         clock: deps.clock,
-        runs: withPastReplicas(watchedRuns(deps), deps),
+        runs: deps.addOns.reduce((runs, addOn) => addOn.extendRuns?.(runs) ?? runs, watchedRuns(deps)),
         logs,
         kept: keptLogs(deps),
       }),

@@ -23,6 +23,7 @@ import { artifactLimitsFor } from "#stores/artifact-limits.ts";
 import { countedStore, type StoreErrors } from "#stores/counted.ts";
 import { openStore } from "#stores/drivers.ts";
 import { createLogger, systemClock, systemRandom } from "#system/adapters.ts";
+import type { AgentAddOn } from "./add-on.ts";
 import { type Agent, createAgent } from "./agent.ts";
 import { collectionMarks } from "./artifacts/collection-marks.ts";
 import { openIsolatedPod } from "./attempts/isolated-pod.ts";
@@ -30,22 +31,20 @@ import { CacheKeeper } from "./caches/cache-keeper.ts";
 import { findChanges } from "./dependencies/find-changes.ts";
 import { createDrain } from "./drain.ts";
 import { type AgentFlags, parseFlags } from "./flags.ts";
-import { maxAnswerBytes } from "./functions/create.ts";
-import { listenForWorkers } from "./functions/worker-port.ts";
+import { listenForWorkers, maxAnswerBytes } from "./functions/worker-port.ts";
 import { TokenIssuer } from "./identity/token-issuer.ts";
 import { LogKeeper } from "./logs/log-keeper.ts";
 import { agentRoutes } from "./probes.ts";
 import { SourceReads } from "./reads/source-reads.ts";
 import { reportConfinement } from "./report-confinement.ts";
 import { openServices } from "./services/open-services.ts";
-import { linkSessionRoot } from "./sessions/stable-root.ts";
 import { MachinePython } from "./tasks/machine-python.ts";
 
 /** Part of the 30 seconds between the end of a drain and SIGKILL. The executor uses a few of those seconds first. */
 const finalReportMs = 20_000;
 
 /** `kruntimes agent`: the process in the container `runtimed`. Ends with SIGTERM. */
-export async function main(args: readonly string[], early?: EarlyPort): Promise<void> {
+export async function main(args: readonly string[], addOns: readonly AgentAddOn[], early?: EarlyPort): Promise<void> {
   const flags = parseFlags(args, process.env);
   const logger = createLogger("agent", "info");
   // While the Pod's log begins with this line, readers know that the node has not removed any records. It goes to
@@ -86,7 +85,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
 
   if (flags.isReader) {
     process.once("SIGTERM", () => process.exit(0));
-    await openServices(flags, { ...ports, keeper, store, find: () => undefined });
+    await openServices(flags, { ...ports, addOns, keeper, store, find: () => undefined });
     const routes = probeRoutes({ notReady: () => undefined, metrics: () => [] });
     if (flags.port !== undefined) await serveHttp({ port: flags.port, early, logger, routes });
     return;
@@ -105,6 +104,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
 
   const serviceEndpoint = openServices(flags, {
     ...ports,
+    addOns,
     keeper,
     store,
     find: (uid) => agent.service(uid),
@@ -113,6 +113,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
   const agent: Agent = createAgent(
     {
       ...ports,
+      addOns,
       keeper,
       executor,
       ...volume(files),
@@ -126,7 +127,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       ),
       directorySize,
       volumeOf(run) {
-        const root = flags.sessionLinks && linkSessionRoot(flags.sessionLinks, files.realRoot, run, logger);
+        const root = addOns.map((addOn) => addOn.volumeRoot?.(flags, files.realRoot, run, logger)).find(Boolean);
         return root ? volume(new SystemFiles(root, files.realRoot, disk)) : undefined;
       },
       store,

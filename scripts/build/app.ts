@@ -1,11 +1,12 @@
 /** Compiles the programs into JavaScript that does not depend on node_modules. */
+
 import { rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Plugin, rolldown } from "rolldown";
 import { buildPage } from "#console/assets/build-page.ts";
 import { programPaths } from "#runtime/agent/interpreters/program-files.ts";
-import { embeddedInterpreters } from "./interpreters.ts";
+import { addOnParts } from "./add-on-parts.ts";
 import { buildKrt } from "./krt.ts";
 import { licences } from "./licences.ts";
 import { embeddedModels } from "./models.ts";
@@ -59,7 +60,7 @@ function rewriteImport(_: string, defaultName: string | undefined, names: string
  */
 export async function buildApp(directory: string): Promise<void> {
   const page = await buildPage();
-  const plugins = [embeddedInterpreters(), embeddedModels(), embeddedPage(page)];
+  const plugins = [addOnParts((component) => component !== "agent"), embeddedModels(), embeddedPage(page)];
   const build = await rolldown({
     cwd: root,
     input: programs,

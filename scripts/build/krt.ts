@@ -1,9 +1,14 @@
 /** Compiles krt. People and scripts start it for single requests, so this build is made to start quickly. */
+
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
+import { addOnParts } from "./add-on-parts.ts";
 
 const root = join(import.meta.dirname, "../..");
+
+/** The components that krt runs in its own process, for a local cluster and for its checks of workflows. */
+const usedComponents = ["compiler", "controller", "local", "webhook"];
 
 /** Writes the entry points, and the chunks in the form that `bin/programs/krt-loader.ts` loads. */
 export async function buildKrt(directory: string, plugins: Plugin[], external: string[]): Promise<OutputChunk[]> {
@@ -13,7 +18,13 @@ export async function buildKrt(directory: string, plugins: Plugin[], external: s
     platform: "node",
     external,
     checks: { ineffectiveDynamicImport: false },
-    plugins: [...plugins, connectionPoolOnly(), lateParserOptimization, lazyWrappers],
+    plugins: [
+      ...plugins,
+      addOnParts((component) => usedComponents.includes(component)),
+      connectionPoolOnly(),
+      lateParserOptimization,
+      lazyWrappers,
+    ],
     onLog(level, log) {
       if (level === "warn") throw new Error(`building krt: ${log.message}`);
     },

@@ -1,6 +1,8 @@
 /** Compiles the agent and the executor. Every new Pod starts both, so these builds start quickly. */
+
 import { join } from "node:path";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
+import { addOnParts } from "./add-on-parts.ts";
 import { embeddedInterpreters } from "./interpreters.ts";
 import { connectionPoolOnly, lateParserOptimization } from "./krt.ts";
 import { writeBytecode } from "./step-runner.ts";
@@ -8,7 +10,7 @@ import { writeBytecode } from "./step-runner.ts";
 const root = join(import.meta.dirname, "../..");
 
 /** The entry point of each program, by the name of its directory. */
-const entries = { agent: "runtime/agent/start.ts", executor: "runtime/executor/command.ts" };
+const entries = { agent: "bin/programs/agent.ts", executor: "runtime/executor/command.ts" };
 
 /** Adds `agent/` and `executor/` to the programs. */
 export async function buildPodPrograms(directory: string): Promise<OutputChunk[]> {
@@ -22,7 +24,8 @@ export const separatePodPrograms: Plugin = {
   name: "separate-pod-programs",
   resolveId(id, importer) {
     const isEntry =
-      importer === join(root, "bin/programs/components.ts") && Object.values(entries).some((main) => id.endsWith(main));
+      importer === join(root, "bin/programs/components.ts") &&
+      Object.values(entries).includes(join("bin/programs", id));
     return isEntry ? join(root, "bin/programs/pod-loader.ts") : undefined;
   },
 };
@@ -39,7 +42,12 @@ async function buildProgram(main: string, directory: string): Promise<OutputChun
     input: { main },
     platform: "node",
     checks: { ineffectiveDynamicImport: false },
-    plugins: [embeddedInterpreters(), connectionPoolOnly(), lateParserOptimization],
+    plugins: [
+      addOnParts((component) => component === "agent"),
+      embeddedInterpreters(),
+      connectionPoolOnly(),
+      lateParserOptimization,
+    ],
     // The bundler can remove unused code only from ES modules. It would otherwise include much of the AWS SDK twice.
     resolve: { mainFields: ["module", "main"], alias: { yaml: join(root, "node_modules/yaml/browser/index.js") } },
     onLog(level, log) {

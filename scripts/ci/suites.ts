@@ -13,7 +13,7 @@ const affectsAll = [
   "package-lock.json",
   ".ci/{full,lib.sh}",
   "vitest.config.ts",
-  "test/setup/{compile-cache,fast-check}.ts",
+  "test/setup/{add-ons,compile-cache,fast-check}.ts",
 ];
 
 /** The tests of other tiers are next to the code, but no suite depends on them. */

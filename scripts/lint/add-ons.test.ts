@@ -20,7 +20,7 @@ test.each([
   ["the API", core, 'import { Batch } from "#api/kinds/batch.ts";'],
   ["a core file with a similar name", core, 'import { a } from "#workflows/expressions/functions.ts";'],
   ["a comment", core, `// ${batchImport}`],
-  ["an assembly file", "controllers/index.ts", batchImport],
+  ["an assembly file", "add-ons/index.ts", batchImport],
   ["another add-on", "controllers/function/example.ts", batchImport],
   ["a test", "controllers/scheduler/example.test.ts", batchImport],
 ])("allows %s", (_, file, source) => {

@@ -9,6 +9,7 @@ import { type Finding, importsOf, layerOf, layers, withoutComments } from "./arc
 /** The path prefixes of each add-on. */
 export const addOns: Readonly<Record<string, readonly string[]>> = {
   sessions: [
+    "add-ons/sessions/",
     "cli/commands/mcp",
     "cli/commands/session",
     "cli/local/keep-sessions.ts",
@@ -27,7 +28,6 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "lib/agent-link/opening-session.ts",
     "lib/agent-link/port-",
     "lib/agent-link/session-",
-    "local/session-",
     "machines/session",
     "runtime/agent/interpreters/",
     "runtime/agent/ports/",
@@ -39,6 +39,7 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "webhook/session-",
   ],
   functions: [
+    "add-ons/functions/",
     "cli/commands/function",
     "cli/functions/",
     "cli/output/describe-function.ts",
@@ -50,7 +51,6 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "extension-api/functions/",
     "gateway/function",
     "lib/serving/functions/",
-    "local/functions.ts",
     "machines/function",
     "runtime/agent/functions/",
     "runtime/agent/handlers/",
@@ -60,6 +60,7 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "webhook/function",
   ],
   batches: [
+    "add-ons/batches/",
     "cli/batches/",
     "cli/commands/batch.ts",
     "cli/commands/map.ts",
@@ -69,7 +70,6 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "controllers/workflow-run/job/batch.ts",
     "extension-api/results/",
     "lib/stores/batch-",
-    "local/results.ts",
     "machines/batch",
     "runtime/agent/batches/",
     "sdk/typescript/batch",
@@ -77,6 +77,7 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "workflows/jobs/batch.ts",
   ],
   github: [
+    "add-ons/github/",
     "cli/commands/workflow-import.ts",
     "cli/github/",
     "cli/local/act-hints.ts",
@@ -86,36 +87,26 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "controllers/workflow-run/step/github.ts",
     "workflows/github/",
   ],
-  e2b: ["cli/commands/e2b.ts", "gateway/e2b/", "sdk/typescript/gateway/e2b.ts"],
+  e2b: ["add-ons/e2b/", "cli/commands/e2b.ts", "gateway/e2b/", "sdk/typescript/gateway/e2b.ts"],
 };
 
 /** The files that may import any add-on, because their job is to put the parts together. */
 export const assembly: readonly string[] = [
   // Entry points of processes, with their flags and servers.
+  "add-ons/index.ts",
   "cli/main.ts",
   "cli/load-commands.ts",
   "cli/system/environment.ts",
   "console/server/server.ts",
   "console/web/main.tsx",
-  "extension-api/server/flags.ts",
-  "extension-api/server/main.ts",
-  "gateway/flags.ts",
-  "gateway/gateway.ts",
-  "gateway/main.ts",
-  "local/gateway.ts",
-  "local/logs/index.ts",
-  "local/serve-api.ts",
+  "runtime/agent/add-on.ts",
   "runtime/agent/main.ts",
   "runtime/agent/services/service-port.ts",
   // Tables of implementations.
   "cli/kinds/kinds.ts",
-  "controllers/index.ts",
   "controllers/workflow-run/job/child-kinds.ts",
-  "controllers/workflow-run/step/runners.ts",
   "machines/index.ts",
   "runtime/agent/run-modes.ts",
-  "webhook/review.ts",
-  "workflows/compile/dialects.ts",
   "workflows/jobs/kinds.ts",
   // The SDK's clients.
   "sdk/typescript/client.ts",

@@ -33,8 +33,20 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   runtime: [...libraries, "agent-link"],
   apiserver: libraries,
   sdk: libraries,
+  "add-ons": [
+    ...libraries,
+    "agent-link",
+    "serving",
+    "sdk",
+    "controllers",
+    "webhook",
+    "extension-api",
+    "gateway",
+    "runtime",
+  ],
   local: [
     ...libraries,
+    "add-ons",
     "agent-link",
     "archive",
     "serving",
@@ -45,8 +57,8 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "runtime",
     "apiserver",
   ],
-  console: ["api", "machines", "system", "kube", "clients", "process", "tls", "workflows", "sdk"],
-  cli: ["api", "machines", "system", "kube", "clients", "process", "tls", "workflows", "sdk"],
+  console: ["api", "machines", "system", "kube", "clients", "process", "tls", "workflows", "sdk", "add-ons"],
+  cli: ["api", "machines", "system", "kube", "clients", "process", "tls", "workflows", "sdk", "add-ons"],
 };
 
 /** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
@@ -231,6 +243,8 @@ export const adapters: readonly string[] = [
   "lib/stores/digest.ts",
   "cli/system/",
   "cli/mcp/http.ts",
+  "add-ons/local.ts",
+  "runtime/agent/add-on.ts",
 ];
 
 const ioModules = new Set([

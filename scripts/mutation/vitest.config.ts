@@ -8,7 +8,7 @@ export default defineConfig({
   test: {
     include: ["**/*.test.ts"],
     exclude: ["**/node_modules/**", "**/{throughput,leak.integration}.test.ts"],
-    setupFiles: ["test/setup/fast-check.ts", "scripts/mutation/fence.ts"],
+    setupFiles: ["test/setup/fast-check.ts", "test/setup/add-ons.ts", "scripts/mutation/fence.ts"],
     isolate: false,
     testTimeout: 60_000,
     hookTimeout: 60_000,

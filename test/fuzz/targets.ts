@@ -1,3 +1,4 @@
+import "#test/setup/add-ons.ts";
 import type { Target } from "./target.ts";
 import { affinity } from "./targets/affinity.ts";
 import { amounts } from "./targets/amounts.ts";

@@ -6,9 +6,9 @@ import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { systemClock } from "#system/adapters.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
+import { review } from "#test/support/admission.ts";
 import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";
 import { liveLookups } from "#webhook/lookups.ts";
-import { review } from "#webhook/review.ts";
 
 test("a real agent's sweep keeps an archived run's data, and krt retries that run", { timeout: 180_000 }, async () => {
   const cluster = await TestCluster.start({ storage: "sqlite", pool: { sweepIntervalMs: 1000 } });

@@ -1,4 +1,5 @@
 /** Tests how an operator finds the stored Workflows that an earlier release accepted, and that this release rejects. */
+
 import { expect, onTestFinished, test } from "vitest";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";
@@ -13,6 +14,7 @@ import { localAdmission } from "#local/admission.ts";
 import { systemClock } from "#system/adapters.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
+import { webhookAddOns } from "#test/support/admission.ts";
 import { signatureHeader } from "#test/support/signature.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 
@@ -23,7 +25,7 @@ const withSteps = (...steps: object[]): WorkflowSpec => ({ jobs: { main: { "runs
 
 /** The earlier release has accepted every Workflow, so admission checks only the runs. */
 function cluster(): ControlPlane {
-  const admit = localAdmission(() => plane.client, systemClock);
+  const admit = localAdmission(() => plane.client, systemClock, webhookAddOns);
   const plane: ControlPlane = new ControlPlane([
     (request) => (request.kind === workflowRuns.kind ? admit(request) : undefined),
   ]);

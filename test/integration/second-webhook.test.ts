@@ -2,6 +2,7 @@
  * Tests the field errors that admission reports for a workflow's graph, artifact inputs and references.
  * `krt workflow lint` reports the same errors if the files contain the referenced objects.
  */
+
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { actions, workflows } from "#api/resources.ts";
@@ -14,6 +15,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { webhookAddOns } from "#test/support/admission.ts";
 import { createHandler } from "#webhook/handler.ts";
 import { liveLookups } from "#webhook/lookups.ts";
 
@@ -156,6 +158,7 @@ function arrange() {
   const api = createApiServer({ crds: platformCrds(), clock, random: seededRandom(1) });
   const client = createClient(memoryTransport(api, clock));
   const handler = createHandler({
+    addOns: webhookAddOns,
     lookups: liveLookups(() => client, clock),
     controller: "nobody",
     clock,

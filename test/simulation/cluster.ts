@@ -1,3 +1,4 @@
+import "#test/setup/add-ons.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -18,6 +19,7 @@ import type { Client, ResourceType } from "#kube/resource.ts";
 import { localAdmission } from "#local/admission.ts";
 import { controllerUser, systemUser } from "#local/identities.ts";
 import type { Clock, Logger } from "#system/ports.ts";
+import { webhookAddOns } from "#test/support/admission.ts";
 import { SimulationClock } from "./clock.ts";
 import { type FaultKind, Faults } from "./faults.ts";
 import type { GuaranteeCheck } from "./guarantees/checks.ts";
@@ -113,7 +115,7 @@ export class SimulatedCluster {
 
   /** The workflow webhook may be unavailable and is then skipped, because its failurePolicy is Ignore. */
   #admission(): AdmissionRule {
-    const rule = localAdmission(() => this.user, this.clock, identify);
+    const rule = localAdmission(() => this.user, this.clock, webhookAddOns, identify);
     const random = new RandomStream(this.seed, "webhook");
     return (request) => (request.kind === workflowRuns.kind && random.chance(0.5) ? undefined : rule(request));
   }

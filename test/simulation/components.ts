@@ -1,3 +1,4 @@
+import { loadAddOns } from "#add-ons/index.ts";
 import { createClient } from "#clients/client.ts";
 import { type ControllerSettings, type Controllers, createControllers } from "#controllers/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";
@@ -15,6 +16,8 @@ import type { SimulatedProcess } from "./process.ts";
 import { retentionSeconds } from "./rules/retention.ts";
 import { clusterRetentionSeconds } from "./sim-archive.ts";
 import { layout, type SimNode } from "./sim-node.ts";
+
+const addOns = await loadAddOns("controller");
 
 export const componentNames = ["scheduler", "controllers", "replicaSets", "node"] as const;
 export type ComponentName = (typeof componentNames)[number];
@@ -115,6 +118,7 @@ export class Components {
         return createScheduler({ ...deps, plugins: this.#defect.plugins ?? defaultPlugins }).start(signal);
       case "controllers": {
         const settings: ControllerSettings = {
+          addOns,
           pool: {
             image: "kruntimes:simulation",
             clusterUid: this.#clusterUid,

@@ -1,3 +1,4 @@
+import { loadAddOns } from "#add-ons/index.ts";
 import { recordsIn } from "#api/logs/lines.ts";
 import { encodeRecord } from "#api/logs/record.ts";
 import { workflowRuns } from "#api/resources.ts";
@@ -22,6 +23,8 @@ import { changingRepository } from "./git.ts";
 import { nodeMachine, SimPod } from "./pod.ts";
 import type { SimulatedProcess } from "./process.ts";
 import { simulatedReferences } from "./references.ts";
+
+const addOns = await loadAddOns("agent");
 
 interface Running extends Process {
   readonly proc: SimulatedProcess;
@@ -184,6 +187,7 @@ export class SimNode {
         ),
         references: simulatedReferences,
         // Only Bash functions are simulated, and their workers do not connect to this port.
+        addOns,
         workers: new Promise(() => {}),
         serviceEndpoint: Promise.resolve({ protocol: "HTTPS", url: `https://${pod.name}` }),
         sink: {

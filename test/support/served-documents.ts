@@ -1,5 +1,7 @@
 /** Reads the OpenAPI documents from running servers. A server does not start if one of its routes has no schema. */
+
 import { Agent, request } from "undici";
+import { loadAddOns } from "#add-ons/index.ts";
 import { type ConsoleOptions, serveConsole } from "#console/server/server.ts";
 import { type GatewayOptions, startGateway } from "#gateway/gateway.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
@@ -10,7 +12,8 @@ import type { OpenApiDocument } from "./openapi.ts";
 export async function gatewayDocument(): Promise<OpenApiDocument> {
   const pair = makeCertificate("localhost");
   const options = { port: 0, host: "127.0.0.1", pair, logger: silentLogger, clock: new VirtualClock(), client: {} };
-  const gateway = await startGateway(options as unknown as GatewayOptions);
+  const addOnRoutes = (await loadAddOns("gateway")).flatMap((addOn) => addOn.create(options as never, {}).routes ?? []);
+  const gateway = await startGateway({ ...options, addOnRoutes } as unknown as GatewayOptions);
   const dispatcher = new Agent({ connect: { ca: pair.cert, servername: "localhost" } });
   const { body } = await request(`https://127.0.0.1:${gateway.port}/openapi.json`, { dispatcher });
   const document = (await body.json()) as OpenApiDocument;

@@ -3,6 +3,7 @@
  * changed.
  */
 
+import { withRunNumbers } from "#api/github/run-numbers.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -12,7 +13,6 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
-import { withRunNumbers } from "../compile/dialects.ts";
 import { plainTriggers } from "../plain/triggers.ts";
 import { type FrozenTemplate, readTemplateSnapshot } from "../templates/snapshot.ts";
 

@@ -1,3 +1,5 @@
+import { withRootContext } from "#api/github/root-context.ts";
+import { hasRunNumbers, withRunNumbers } from "#api/github/run-numbers.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Workflow, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -14,7 +16,6 @@ import type { Informer } from "#kube/informer.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { inSlices } from "#system/in-slices.ts";
-import { hasRunNumbers, withRootContext, withRunNumbers } from "#workflows/compile/dialects.ts";
 import { compilingWorkflow } from "#workflows/compile/workflow.ts";
 import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
 import type { Templates, WorkflowPlan } from "#workflows/plan.ts";

@@ -1,7 +1,7 @@
 /**
  * The interface through which tasks, sessions, functions and the chunks of Batches plug into the agent. The attempt
  * runner claims and prepares the Run, calls the mode's `stage`, `start` and `follow` in that order, and then collects
- * and reports the result. To add a mode, implement `RunMode` and select it in `../run-modes.ts`.
+ * and reports the result. To add a mode, implement `RunMode` and return it from an add-on (`../add-on.ts`).
  */
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { MoveRequest, Service } from "../services/service.ts";

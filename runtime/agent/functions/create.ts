@@ -2,24 +2,18 @@ import { defaultCallMs } from "#api/gateway/api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { wholeNumber } from "#api/kubernetes/quantity.ts";
 import { isTree } from "#api/sources/folder.ts";
-import type { RunFailureReason } from "#api/status/reasons.ts";
 import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
-import { AttemptEndedError, BootIdChangedError } from "#runtime/executor-client.ts";
 import { parseDuration } from "#util/duration.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
-import { InstallFailedError, InstallInterruptedError } from "../dependencies/errors.ts";
 import { ServiceMode } from "../services/service-mode.ts";
-import { CallFailedError } from "./call.ts";
 import { FunctionService } from "./function.ts";
-import { HandlerNotFoundError } from "./handler.ts";
 import { dependencyInstaller } from "./install.ts";
-import type { WorkerPort } from "./worker-port.ts";
+import { loadFailure } from "./load-failure.ts";
+import { maxAnswerBytes, type WorkerPort } from "./worker-port.ts";
 
-/** The maximum size of a response, or of one chunk, in bytes. */
-export const maxAnswerBytes = 1024 * 1024;
 const defaultParallelism = 4;
 /** A request to a web application does not need a process, and a stream holds its slot for a long time. */
 const defaultAppParallelism = 32;
@@ -84,16 +78,3 @@ function createFunction(
 /** Returns the service if it is a function. */
 export const functionOf = (service: Service | undefined): FunctionService | undefined =>
   service instanceof FunctionService ? service : undefined;
-
-/** Returns why a handler could not be loaded, if the error is a load failure. */
-export function loadFailure(error: unknown): { reason: RunFailureReason; message: string } | undefined {
-  if (error instanceof BootIdChangedError || error instanceof AttemptEndedError) {
-    return { reason: "AttemptLost", message: error.message };
-  }
-
-  if (error instanceof InstallInterruptedError) return { reason: error.reason, message: error.message };
-  if (error instanceof InstallFailedError) return { reason: "InstallFailed", message: error.message };
-  if (error instanceof HandlerNotFoundError) return { reason: "StartFailed", message: error.message };
-  if (!(error instanceof CallFailedError)) return undefined;
-  return { reason: "StartFailed", message: error.trace ? `${error.message}\n${error.trace}` : error.message };
-}

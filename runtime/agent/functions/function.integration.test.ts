@@ -9,8 +9,8 @@ import { RunLog } from "#runtime/logs/run-log.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
-import { loadFailure } from "./create.ts";
 import { FunctionService } from "./function.ts";
+import { loadFailure } from "./load-failure.ts";
 import { listenForWorkers } from "./worker-port.ts";
 
 /** The function `app.handle` of some files, with an executor and real workers. */

@@ -7,6 +7,9 @@ import { abstractName, hidesSockets } from "#runtime/link/abstract-socket.ts";
 import { type Clock, sleep } from "#system/ports.ts";
 import { WorkerLink } from "./worker-link.ts";
 
+/** The maximum size of a response, or of one chunk, in bytes. */
+export const maxAnswerBytes = 1024 * 1024;
+
 /** A worker that is expected to connect. */
 export interface ExpectedWorker {
   readonly connected: Promise<WorkerLink>;

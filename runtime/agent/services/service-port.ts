@@ -9,12 +9,7 @@ import type { IdentifyCaller } from "#agent-link/caller-keys.ts";
 import { openingWaitMs } from "#agent-link/opening-session.ts";
 import { type CallerName, callerNames } from "#agent-link/port.ts";
 import { agentUploadPath, maxUploadRequestBytes } from "#api/artifacts/upload-api.ts";
-import {
-  agentResultsPath,
-  type JobFiles,
-  maxResultsRequestBytes,
-  type ResultsRequest,
-} from "#api/batches/results-api.ts";
+import type { JobFiles } from "#api/batches/results-api.ts";
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { maxSessionMessageBytes, sessionCloseCodes, sessionProtocol } from "#api/sessions/api.ts";
@@ -26,15 +21,12 @@ import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from 
 import type { ArtifactStore } from "#stores/port.ts";
 import { receiveUpload } from "#stores/uploads.ts";
 import type { Clock, Logger } from "#system/ports.ts";
+import type { AgentAddOn } from "../add-on.ts";
 import type { ArtifactRoute } from "../artifacts/artifact-route.ts";
-import { readResults } from "../batches/read-results.ts";
-import { serveCall } from "../functions/call-route.ts";
-import { functionOf } from "../functions/create.ts";
 import { listen } from "../listen.ts";
 import { serveKeptLog } from "../logs/kept-log-route.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
 import { type ReadReplicaPage, serveReplicaPage } from "../logs/replica-page-route.ts";
-import { PortTunnels } from "../ports/port-tunnels.ts";
 import type { Service } from "./service.ts";
 import { type StoreRoute, serveStoreRequest } from "./store-route.ts";
 
@@ -43,15 +35,10 @@ const form = /^\/runs\/([A-Za-z0-9-]+)\/session$/;
 /** Dead connections are detected within two intervals. */
 const pingMs = 15_000;
 
-function storeRoutesOf({ requireFiles }: ServicePortDeps): Map<string, StoreRoute> {
-  async function readAvailableResults(store: ArtifactStore, request: ResultsRequest, clock: Clock): Promise<object> {
-    if (request.jobFiles !== undefined) await requireFiles?.(request.jobFiles);
-    return readResults(store, request, clock);
-  }
-
+function storeRoutesOf({ addOns = [], requireFiles }: ServicePortDeps): Map<string, StoreRoute> {
   return new Map<string, StoreRoute>([
     [agentUploadPath, { maxBytes: maxUploadRequestBytes, handle: receiveUpload }],
-    [agentResultsPath, { maxBytes: maxResultsRequestBytes, handle: readAvailableResults }],
+    ...addOns.flatMap((addOn) => Object.entries(addOn.storeRoutes?.(requireFiles) ?? {})),
   ]);
 }
 
@@ -66,6 +53,7 @@ const defaultMaxConnections = 1024;
 export interface ServicePortDeps {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly addOns?: readonly AgentAddOn[];
   /** The service of a Run, by its UID. */
   readonly find: (runUid: string) => Service | undefined;
   /** Resolves when a Run that is still opening has opened or ended. Returns undefined for any other Run. */
@@ -125,13 +113,16 @@ function guardedServer(
 
 /** Serves sessions and functions to both callers, and stored data to the run-extension-api. */
 export async function serveServices(address: ServiceAddress, deps: ServicePortDeps): Promise<ServicePort> {
-  const { find, keeper, store, readReplicaPage, maxConnections = defaultMaxConnections } = deps;
+  const { addOns = [], find, keeper, store, readReplicaPage, maxConnections = defaultMaxConnections } = deps;
   const { server, isFrom } = guardedServer(address, deps.logger);
   const storeRoutes = storeRoutesOf(deps);
   const protect = "socket" in address ? () => {} : evictUnprotected(server);
   server.on("request", async (request, response) => {
-    if (await isFrom(request, ...callerNames)) protect(response);
-    if ((await isFrom(request, ...callerNames)) && serveCall(request, response, (uid) => functionOf(find(uid)))) return;
+    if (await isFrom(request, ...callerNames)) {
+      protect(response);
+      if (addOns.some((addOn) => addOn.serveRequest?.(request, response, find))) return;
+    }
+
     if (await isFrom(request, "run-extension-api")) {
       if (deps.serveArtifact?.(request, response)) return;
       if (keeper && serveKeptLog(request, response, keeper)) return;
@@ -150,7 +141,7 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     maxPayload: maxSessionMessageBytes + 64 * 1024,
     handleProtocols: (offered) => [sessionProtocol, portProtocol].find((one) => offered.has(one)) ?? false,
   });
-  const tunnels = new PortTunnels(deps.reservedPorts);
+  const [tunnels] = addOns.flatMap((addOn) => addOn.createTunnels?.(deps.reservedPorts) ?? []);
   server.on("upgrade", async (request, connection, head) => {
     connection.on("error", () => connection.destroy());
     if (!(await isFrom(request, ...callerNames))) return;
@@ -184,9 +175,9 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
       const socket = messageSocket(client, "a session client");
       if (!isTunnel) return void service.connect(socket);
 
-      const release = service.hold?.(socket);
+      const release = tunnels && service.hold?.(socket);
       if (release === undefined) socket.close(sessionCloseCodes.malformed, "only sessions have ports");
-      else void tunnels.serve(socket, uid).then(release);
+      else void tunnels?.serve(socket, uid).then(release);
     });
   });
   limitConnections(server, maxConnections, deps.logger);

@@ -5,6 +5,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { webhookAddOns } from "#test/support/admission.ts";
 import { createHandler, type Handler } from "#webhook/handler.ts";
 import { liveLookups } from "#webhook/lookups.ts";
 import { exampleObjects } from "../examples.ts";
@@ -32,6 +33,7 @@ export function webhook(): Handler {
 
   const client = createClient(memoryTransport({ handle, watch }, clock));
   return createHandler({
+    addOns: webhookAddOns,
     lookups: liveLookups(() => client, clock),
     controller: "controller",
     clock,

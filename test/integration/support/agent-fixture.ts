@@ -1,4 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
+import { loadAddOns } from "#add-ons/index.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run, RunEndpoint, RunSpec, RunStatus } from "#api/kinds/run.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
@@ -29,6 +30,8 @@ import { memoryLogger } from "#system/testing/memory-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { counted } from "./counted-files.ts";
+
+const addOns = await loadAddOns("agent");
 
 export const pod = { name: "runtime-bash-1", uid: "pod-uid" };
 const namespace = "default";
@@ -142,6 +145,7 @@ export class AgentFixture {
       },
       serviceEndpoint: this.serviceEndpoint,
       // Simulated programs connect to nothing.
+      addOns,
       workers: new Promise(() => {}),
       logLimits: defaultLogLimits,
       artifactLimits: defaultArtifactLimits,

@@ -1,4 +1,5 @@
 /** Builds the objects around the job `build` of a WorkflowRun, for the situations of jobs and steps. */
+import "#test/setup/add-ons.ts";
 import { expect } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";

@@ -1,9 +1,10 @@
 /** Decides which caches in the artifact store a step can use. */
+
+import { repositoryUrl } from "#api/github/repository.ts";
 import { isObject } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import { builtinInfo } from "../../step-runner/built-in-actions.ts";
 import type { StepRequest } from "../../step-runner/protocol.ts";
-import { repositoryUrl } from "../repository.ts";
 
 /**
  * As on GitHub, a run writes only to the scope of its own ref, and also reads the scopes of the base branch and the

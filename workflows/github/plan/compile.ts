@@ -3,6 +3,7 @@
  * edited later.
  */
 
+import { repositoryId } from "#api/github/repository.ts";
 import type { WorkflowGithub } from "#api/kinds/github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
@@ -32,7 +33,6 @@ import { checkUsedName } from "../../templates/used-name.ts";
 import { type Uses, useErrors } from "../../templates/uses.ts";
 import { compileWebhook } from "../../webhooks/trigger.ts";
 import { expressionsIn, GithubExpressionError } from "../expression.ts";
-import { repositoryId } from "../repository.ts";
 import { withDialect } from "./dialect.ts";
 import { isKnownEarly, mayHold } from "./early.ts";
 import { type GithubValues, githubValues } from "./run-values.ts";

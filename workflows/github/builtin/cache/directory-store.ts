@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Parser } from "tar";
-import { defaultServer, repositoryUrl } from "../../repository.ts";
+import { defaultServer, repositoryUrl } from "#api/github/repository.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { hashOf } from "../../runner/system/glob.ts";
 import { isFile, namesIn, readText } from "../files.ts";

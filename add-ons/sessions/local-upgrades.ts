@@ -1,8 +1,8 @@
 import type { SessionRelay } from "#agent-link/session-relay.ts";
 import { anyWorkspace } from "#agent-link/session-workspace.ts";
 import { sessionsRoot, sessionsVersion } from "#api/sessions/api.ts";
-import type { Upgrades } from "#apiserver/http/upgrades.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { LocalInstance } from "../local.ts";
 
 const form = new RegExp(`^${sessionsRoot}/${sessionsVersion}/namespaces/([^/]+)/runs/([^/]+)/session$`);
 
@@ -10,7 +10,7 @@ const form = new RegExp(`^${sessionsRoot}/${sessionsVersion}/namespaces/([^/]+)/
 export function sessionUpgrades(
   sessions: SessionRelay,
   authorized: (authorization: string | undefined) => boolean,
-): Upgrades {
+): NonNullable<LocalInstance["upgrades"]> {
   return {
     async upgrade(request, socket) {
       const [, namespace, name] = form.exec(request.path) ?? [];

@@ -1,0 +1,6 @@
+import type { ControllerAddOn } from "#controllers/add-on.ts";
+import { createBatchController } from "#controllers/batch/controller.ts";
+
+export default {
+  createController: (deps, informers) => createBatchController(deps, informers),
+} satisfies ControllerAddOn;

@@ -1,0 +1,6 @@
+import type { ControllerAddOn } from "#controllers/add-on.ts";
+import { createFunctionController } from "#controllers/function/index.ts";
+
+export default {
+  createController: (deps, informers, cluster) => createFunctionController(deps, informers, cluster?.installation),
+} satisfies ControllerAddOn;

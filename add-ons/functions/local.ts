@@ -1,0 +1,28 @@
+import { functionsRoot } from "#api/functions/api.ts";
+import { demandRef } from "#api/functions/demand.ts";
+import { withPastReplicas } from "#extension-api/functions/past-replicas.ts";
+import { functionApi } from "#extension-api/functions/routes.ts";
+import { configMaps } from "#kube/builtin.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
+import { FunctionRouter, metricsRef } from "#serving/functions/router.ts";
+import type { LocalAddOn } from "../local.ts";
+import { functionRoutes } from "./gateway.ts";
+
+/** The API server and the gateway of a local cluster share one router. */
+export default (async (deps, cleanup) => {
+  const router = new FunctionRouter({ ...deps, replica: "local" });
+  return {
+    streamingApis: { [functionsRoot]: functionApi({ ...deps, router, requesterOf: () => deps.user }) },
+    gatewayRoutes: functionRoutes(router),
+    extendRuns: (runs) => withPastReplicas(runs, { ...deps, client: deps.clientWithArchive }),
+    async start() {
+      // On Kubernetes, the Helm chart creates these ConfigMaps.
+      const api = deps.client.of(configMaps);
+      for (const metadata of [demandRef(), metricsRef()])
+        (await ignoreNotFound(api.get(metadata))) ?? (await api.create({ metadata }));
+
+      await router.start();
+      cleanup.defer(() => router.close());
+    },
+  };
+}) satisfies LocalAddOn;

@@ -1,0 +1,7 @@
+import { onCreate, type WebhookAddOn } from "#webhook/check.ts";
+import { checkFunction, checkNameClash, checkReplicaOwner } from "#webhook/function.ts";
+
+export default {
+  checks: { Function: checkFunction, Run: onCreate(checkNameClash) },
+  checkRunOwner: checkReplicaOwner,
+} satisfies WebhookAddOn;

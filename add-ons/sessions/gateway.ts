@@ -1,0 +1,32 @@
+import type { PortSite } from "#agent-link/port-urls.ts";
+import { SessionRelay } from "#agent-link/session-relay.ts";
+import type { GatewayAddOn, GatewayRoutes } from "#gateway/add-on.ts";
+import { portServerFlagNames, portServerFlags } from "#gateway/ports/flags.ts";
+import { addPortRoutes } from "#gateway/ports/routes.ts";
+import { startPortServer } from "#gateway/ports/start.ts";
+import { addSessionRoutes } from "#gateway/sessions/routes.ts";
+
+/** @param portSite undefined if port URLs are off */
+export const sessionRoutes =
+  (portSite: PortSite | undefined): GatewayRoutes =>
+  (gateway, deps) => {
+    const sessions = new SessionRelay(deps.client, deps.link);
+    deps.shutdownSignal.addEventListener("abort", () => sessions.close());
+    addSessionRoutes(gateway, { ...deps, sessions });
+    addPortRoutes(gateway, { ...deps, portSite });
+  };
+
+export default {
+  flagNames: portServerFlagNames,
+  create(deps, flags) {
+    const { portServer: settings } = portServerFlags(flags);
+    let server: { close(): Promise<void> } | undefined;
+    return {
+      routes: sessionRoutes(settings?.site),
+      async start() {
+        server = settings && (await startPortServer(settings, deps, deps.shutdownSignal));
+      },
+      drain: () => server?.close(),
+    };
+  },
+} satisfies GatewayAddOn;
