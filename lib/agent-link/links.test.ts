@@ -1,4 +1,5 @@
 /** Tests both ends of the link, with real TLS and the local cluster's API server. */
+
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect as connectPlain } from "node:net";
@@ -6,6 +7,7 @@ import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { loadAddOns } from "#add-ons/index.ts";
 import { sessionProtocol } from "#api/sessions/api.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#clients/client.ts";
@@ -44,7 +46,7 @@ beforeEach(async () => {
   const identify = callerKeys({ client, clock, installation });
   agent = await serveServices(
     { host: "127.0.0.1", port: 0, pair: newPair(), identify },
-    { clock, logger, keeper, find: () => undefined },
+    { addOns: await loadAddOns("agent"), clock, logger, keeper, find: () => undefined },
   );
   port = Number(new URL(agent.endpoint.url).port);
 });

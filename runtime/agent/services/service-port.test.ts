@@ -4,6 +4,7 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
+import { loadAddOns } from "#add-ons/index.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { failure } from "#kube/transport.ts";
 import { ArtifactMissingError } from "#stores/port.ts";
@@ -11,6 +12,8 @@ import { systemClock } from "#system/adapters.ts";
 import { memoryLogger } from "#system/testing/memory-logger.ts";
 import type { Service } from "./service.ts";
 import { serveServices } from "./service-port.ts";
+
+const addOns = await loadAddOns("agent");
 
 test("a caller whose key cannot be looked up is disconnected, and the reason is logged", async () => {
   const logger = memoryLogger();
@@ -43,6 +46,7 @@ test.each([
   };
   const address = { host: "127.0.0.1", port: 0, pair, identify: async () => caller };
   const port = await serveServices(address, {
+    addOns,
     clock: systemClock,
     logger: memoryLogger(),
     find: () => undefined,
@@ -75,7 +79,7 @@ test("connections that send nothing neither lock the gateway out nor displace a 
   const pair = makeCertificate("localhost");
   const session = { rejection() {}, async connect() {} } as unknown as Service;
   const address = { host: "127.0.0.1", port: 0, pair, identify: async () => "gateway" as const };
-  const deps = { clock: systemClock, logger: memoryLogger(), find: () => session, maxConnections: 4 };
+  const deps = { addOns, clock: systemClock, logger: memoryLogger(), find: () => session, maxConnections: 4 };
   const { endpoint, close } = await serveServices(address, deps);
   onTestFinished(close);
   const tls = { ca: pair.cert, servername: "localhost", cert: pair.cert, key: pair.key };
