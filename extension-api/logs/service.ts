@@ -2,10 +2,12 @@ import type { LogItem, LogSnapshot } from "#api/logs/api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { cursorParts, decodeCursor, encodeCursor, type LogPosition } from "./cursor.ts";
+import type { Delivery } from "./deliveries.ts";
 import { statusErrorOf } from "./errors.ts";
 import { itemBytes, itemFrom, type Lines, maxSnapshotBytes, withCursor } from "./items.ts";
 import type { LogQuery } from "./query.ts";
-import { type Delivery, type ReaderDeps, RunLogReader } from "./reader.ts";
+import type { ReaderDeps } from "./read-context.ts";
+import { RunLogReader } from "./reader.ts";
 import { RunView } from "./view.ts";
 
 export interface LogRequest {
