@@ -11,6 +11,7 @@ import { batchMachine, batchStatus, restoreBatch } from "./batch/machine.ts";
 import { concurrencyMachine, concurrencyStatus, newMembership, restoreConcurrency } from "./concurrency/machine.ts";
 import { functionMachine, functionStatus, restoreFunction } from "./function/machine.ts";
 import { jobMachine, jobStatus, restoreJob } from "./job/machine.ts";
+import { jobFilesMachine, restoreJobFiles } from "./job-files/machine.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "./job-matrix/machine.ts";
 import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "./job-workflow/machine.ts";
 import {
@@ -42,8 +43,10 @@ export interface Lifecycle {
   readonly machine: AnyStateMachine;
   /** Returns the snapshot before the first event. */
   initial(): AnyMachineSnapshot;
-  /** Absent for a statechart that only exists in the memory of one process. */
+  /** Absent for a statechart whose state is not a phase. */
   readonly persistence?: Persistence;
+  /** The field from which such a state is derived. Without it, the state only exists in the memory of one process. */
+  readonly derivedFrom?: string;
 }
 
 function storedLifecycle<Status, Snapshot extends AnyMachineSnapshot>(
@@ -74,6 +77,12 @@ export const lifecycles: readonly Lifecycle[] = [
   storedLifecycle(jobMachine, ["WorkflowRun", "jobs.*"], restoreJob, jobStatus),
   storedLifecycle(jobMatrixMachine, ["WorkflowRun", "jobs.*"], restoreJobMatrix, jobMatrixStatus),
   storedLifecycle(jobWorkflowMachine, ["WorkflowRun", "jobs.*"], restoreJobWorkflow, jobWorkflowStatus),
+  {
+    name: "job-files",
+    machine: jobFilesMachine,
+    initial: restoreJobFiles,
+    derivedFrom: "`status.jobs.*.savedFiles` of WorkflowRun",
+  },
   storedLifecycle(
     stepActionMachine,
     ["WorkflowRun", "jobs.*.steps[]"],

@@ -253,8 +253,8 @@ function testList(lifecycle: Lifecycle): string {
     .join("");
 }
 
-function storedIn({ persistence }: Lifecycle): string {
-  if (persistence === undefined) return "the memory of one process";
+function storedIn({ persistence, derivedFrom }: Lifecycle): string {
+  if (persistence === undefined) return derivedFrom ?? "the memory of one process";
   return `\`status${persistence.path === "" ? "" : `.${persistence.path}`}\` of ${persistence.kind}`;
 }
 

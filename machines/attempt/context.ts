@@ -1,10 +1,11 @@
-/** The context updates that the transitions of an attempt make. */
-import type { AttemptEvent } from "./events.ts";
+/** The context of an attempt, and the updates that its transitions make. */
+import type { AttemptEvent, Kill } from "./events.ts";
 import {
   type AttemptOutcome,
   executorRestarted,
   exitOutcome,
   failure,
+  isSaved,
   success,
   withArtifacts,
   withOutputs,
@@ -16,12 +17,37 @@ export interface AttemptContext {
   outputs?: Record<string, string> | undefined;
   /** The outcome to report. Absent while it is undecided, or if the agent must not report anything. */
   outcome?: AttemptOutcome | undefined;
+  /** The message of the first request to terminate the Run. */
+  termination?: string | undefined;
+  /** Describes how the program ended when it was killed. */
+  howKilled?: string | undefined;
+}
+
+/** Explains the kill that an event causes. */
+export function killOf({ termination, outcome }: AttemptContext, event: AttemptEvent): Kill {
+  if (event.type === "LIMIT_EXCEEDED") return { cause: "cancelled", message: event.message };
+  if (event.type === "TIMEOUT" && !event.isExpiry)
+    return { cause: "timed-out", message: "the session has ended, because it timed out" };
+
+  return {
+    cause: "cancelled",
+    message: termination ?? (isSaved(outcome) ? "the session was paused" : "the session has ended"),
+  };
 }
 
 type Update<Type> = (context: AttemptContext, event: Extract<AttemptEvent, { type: Type }>) => AttemptContext;
 
 export const handBack: Update<"REFUSE"> = (_, { message }) => ({ outcome: { kind: "HandedBack", message } });
-export const cancel: Update<"CANCEL"> = (_, { message }) => ({ outcome: { kind: "Cancelled", message } });
+export const noteTermination: Update<"CANCEL"> = (_, { message }) => ({ termination: message });
+export const cancel: Update<"CANCEL"> = (_, { message }) => ({
+  termination: message,
+  outcome: { kind: "Cancelled", message },
+});
+export const cancelAfterClaim: Update<"CLAIMED"> = ({ termination = "" }) => ({
+  outcome: { kind: "Cancelled", message: termination },
+});
+export const noteKill: Update<"GONE"> = (_, { howKilled }) => ({ howKilled });
+export const exceedLimit: Update<"LIMIT_EXCEEDED"> = (_, event) => ({ outcome: failure(event) });
 export const timeOut: Update<"TIMEOUT"> = (_, { message }) => ({ outcome: failure({ reason: "Timeout", message }) });
 export const interrupt: Update<"INTERRUPT"> = (_, event) => ({ outcome: failure(event) });
 export const pause: Update<"SAVED"> = (_, { snapshot, isMove }) => ({

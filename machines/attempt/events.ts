@@ -1,9 +1,17 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { LimitReason } from "#api/runs/limits.ts";
 import type { RunFailureReason } from "#api/status/reasons.ts";
 import type { AttemptOutcome } from "./outcome.ts";
 
 export interface Interruption {
   readonly reason: Extract<RunFailureReason, "PodDeleted" | "PodEvicted">;
+  readonly message: string;
+}
+
+export interface Kill {
+  /** The executor records the cause, so that a restarted agent can find out why the program ended. */
+  readonly cause: "cancelled" | "timed-out";
+  /** The explanation for the clients of a session or function. */
   readonly message: string;
 }
 
@@ -17,8 +25,7 @@ export type AttemptEvent =
   | { type: "REFUSE"; message: string }
   /**
    * The agent restarted and found the Run in the Running phase on this Pod. `execution` is the executor's view of the
-   * attempt. If the executor recorded that it killed the program, CANCEL or TIMEOUT is sent before EXIT to supply the
-   * reason.
+   * attempt. If the executor recorded that the program timed out, TIMEOUT is sent before EXIT.
    */
   | { type: "RESUME"; execution: "Known" | "NeverStarted" | "Lost" }
   /** The claim is stored. */
@@ -46,8 +53,10 @@ export type AttemptEvent =
       outputs?: Record<string, string>;
       artifactRefs?: ArtifactRef[];
     }
-  /** startTime + spec.timeout has passed. */
-  | { type: "TIMEOUT"; message: string }
+  /** The executor reports that a session or function has exceeded a limit. */
+  | { type: "LIMIT_EXCEEDED"; reason: LimitReason; message: string }
+  /** startTime + spec.timeout has passed. With `isExpiry`, the lease or the idle time of a service has ended instead. */
+  | { type: "TIMEOUT"; message: string; isExpiry?: boolean }
   /** The Pod is being deleted, and needs its remaining time to save workspaces. */
   | ({ type: "INTERRUPT" } & Interruption)
   /** Termination of the Run was requested. */
@@ -56,8 +65,8 @@ export type AttemptEvent =
    * The Run was deleted, finished or reassigned (its Pod UID or epoch differs), so the agent must not write its status.
    */
   | { type: "FENCED" }
-  /** All processes of the attempt have exited. */
-  | { type: "GONE" }
+  /** All processes of the attempt have exited. `howKilled` describes the program's end, if a signal was needed. */
+  | { type: "GONE"; howKilled?: string | undefined }
   /** The outcome is stored. */
   | { type: "REPORTED" };
 
@@ -72,25 +81,30 @@ export type AttemptEffect =
   | { type: "prepare" }
   /** Download the artifact inputs. Results in STAGED or FAILED. */
   | { type: "stage" }
-  /**
-   * Start the program on the executor, keyed by (Run UID, attempt). Results in STARTED or FAILED. EXIT follows from its
-   * stream.
-   */
+  /** Start the program on the executor, keyed by (Run UID, attempt). Results in STARTED or FAILED. */
   | { type: "start" }
+  /** Write the output of the program that has just started to the log. Results in EXIT, SAVED, TIMEOUT or FAILED. */
+  | { type: "follow" }
+  /** Like `follow`, for a program that an earlier agent started. Also renews the program's tokens again. */
+  | { type: "reattach" }
   /**
    * Read the outputs file and list the artifacts. Results in COLLECTED or FAILED. It also runs for a failed attempt, to
    * get its outputs.
    */
-  | { type: "collect" }
+  | { type: "collect"; outcome: AttemptOutcome | undefined }
   /** Store the artifacts before the attempt's deadline. Results in UPLOADED or FAILED. */
-  | { type: "upload" }
+  | { type: "upload"; outcome: AttemptOutcome | undefined; isTerminated: boolean }
+  /** Give the running upload the short time limit of a terminated Run. */
+  | { type: "limitUpload" }
   /** Abort the current effect and kill every process of the attempt. Results in GONE once all have exited. */
-  | { type: "kill" }
+  | ({ type: "kill" } & Kill)
   /**
    * Write the outcome to the Run's status. Results in REPORTED, or FENCED if the Run is no longer assigned to this Pod.
    */
-  | { type: "report"; outcome: AttemptOutcome }
-  /** Remove the Run's own files from the Pod. */
-  | { type: "cleanup" }
+  | { type: "report"; outcome: AttemptOutcome; howKilled: string | undefined }
+  /** Remove the Run's own files from the Pod. `isSaved` is true for a session that was paused or has moved. */
+  | { type: "cleanup"; isSaved: boolean }
   /** Let the executor discard its result. */
-  | { type: "forget" };
+  | { type: "forget" }
+  /** Stop the attempt's timers, and free its slot when its files have been removed. */
+  | { type: "release" };

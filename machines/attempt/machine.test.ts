@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
+import { artifact } from "#test/model/samples/samples.ts";
 import { step } from "../lib/settle.ts";
+import type { AttemptContext } from "./context.ts";
 import { type AttemptEvent, attemptMachine, newAttempt, resumption } from "./machine.ts";
 import { type AttemptOutcome, outcomeEvent } from "./outcome.ts";
 
@@ -45,31 +47,26 @@ test("a successful attempt runs to completion, and the executor releases it afte
     "Preparing prepare",
     "Staging stage",
     "Starting start",
-    "Executing",
+    "Executing follow",
     "Collecting collect",
     "Uploading upload",
     "Reporting report Succeeded",
-    "Done cleanup forget",
+    "Done cleanup forget release",
   ]);
 });
 
 const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
   "a Pod that is full hands the Run back without claiming it": {
     events: [{ type: "REFUSE", message: "full" }, { type: "REPORTED" }],
-    want: ["Reporting report HandedBack", "Done cleanup forget"],
+    want: ["Reporting report HandedBack", "Done cleanup forget release"],
   },
   "a lost race ends without a trace": {
     events: [{ type: "ADMIT" }, { type: "FENCED" }],
-    want: ["Claiming claim", "Done"],
+    want: ["Claiming claim", "Done release"],
   },
   "a cancellation does not interrupt a claim in progress": {
-    events: [
-      { type: "ADMIT" },
-      { type: "CANCEL", message: "m" },
-      { type: "CLAIMED" },
-      { type: "CANCEL", message: "m" },
-    ],
-    want: ["Claiming claim", "Claiming", "Preparing prepare", "Killing kill"],
+    events: [{ type: "ADMIT" }, { type: "CANCEL", message: "m" }, { type: "CLAIMED" }],
+    want: ["Claiming claim", "Claiming", "Killing kill"],
   },
   "a cancellation is reported after the program has exited and its outputs are read": {
     events: [
@@ -79,7 +76,13 @@ const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       { type: "GONE" },
       { type: "COLLECTED", outputs: { a: "b" }, artifacts: 0 },
     ],
-    want: [...active, "Executing", "Killing kill", "Salvaging collect", 'Reporting report Cancelled m {"a":"b"}'],
+    want: [
+      ...active,
+      "Executing follow",
+      "Killing kill",
+      "Salvaging collect",
+      'Reporting report Cancelled m {"a":"b"}',
+    ],
   },
   "a timeout is reported after the program has exited and its outputs are read": {
     events: [
@@ -109,7 +112,7 @@ const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     ],
     want: [
       ...active,
-      "Executing",
+      "Executing follow",
       "Salvaging collect",
       "Salvaging",
       "Salvaging",
@@ -126,7 +129,7 @@ const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     ],
     want: [
       ...active,
-      "Executing",
+      "Executing follow",
       "Salvaging collect",
       "Reporting report Failed exit code 3; its outputs were not recorded: outputs line 1: no",
     ],
@@ -141,7 +144,7 @@ const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     ],
     want: [
       ...active,
-      "Executing",
+      "Executing follow",
       "Collecting collect",
       "Uploading upload",
       'Reporting report Failed too large {"a":"b"}',
@@ -149,7 +152,7 @@ const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
   },
   "nothing is reported for a Run that is fenced while its outputs are read": {
     events: [...started, { type: "STARTED" }, { type: "EXIT", exitCode: 3 }, { type: "FENCED" }],
-    want: [...active, "Executing", "Salvaging collect", "Done cleanup forget"],
+    want: [...active, "Executing follow", "Salvaging collect", "Done cleanup forget release"],
   },
   "a failed start is cleaned up before it is reported": {
     events: [...started, { type: "FAILED", reason: "StartFailed", message: "no such file" }, { type: "GONE" }],
@@ -170,7 +173,7 @@ const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       "Staging stage",
       "Starting start",
       "Killing kill",
-      "Done cleanup forget",
+      "Done cleanup forget release",
     ],
   },
   "a fence during the kill suppresses the report": {
@@ -182,7 +185,7 @@ const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       "Starting start",
       "Killing kill",
       "Killing",
-      "Done cleanup forget",
+      "Done cleanup forget release",
     ],
   },
   "an upload is not cut off by the time limit of the program": {
@@ -192,7 +195,7 @@ const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       "Preparing prepare",
       "Staging stage",
       "Starting start",
-      "Executing",
+      "Executing follow",
       "Collecting collect",
       "Collecting",
     ],
@@ -285,4 +288,24 @@ test("a failed exit reports its code, the executor's details and the program's o
   expect(effects).toEqual([
     { type: "report", outcome: { kind: "Failed", reason: "ExitNonZero", message, exitCode: 137, outputs } },
   ]);
+});
+
+const effectsAfter = (value: string, context: AttemptContext, event: AttemptEvent) =>
+  step(attemptMachine, attemptMachine.resolveState({ value, context }), event).effects;
+
+test.each<[AttemptEvent, string, string]>([
+  [{ type: "TIMEOUT", message: "m" }, "timed-out", "the session has ended, because it timed out"],
+  [{ type: "TIMEOUT", message: "m", isExpiry: true }, "cancelled", "the session has ended"],
+  [{ type: "CANCEL", message: "not needed" }, "cancelled", "not needed"],
+  [{ type: "LIMIT_EXCEEDED", reason: "DiskLimitExceeded", message: "too big" }, "cancelled", "too big"],
+  [{ type: "SAVED", snapshot: artifact("files.tar", "u1") }, "cancelled", "the session was paused"],
+  [{ type: "FENCED" }, "cancelled", "the session has ended"],
+])("the kill after %j has the cause %s", (event, cause, message) => {
+  expect(effectsAfter("Executing", {}, event)).toEqual([{ type: "kill", cause, message }]);
+});
+
+test.each([undefined, "m"])("with the termination %s, the upload knows whether its time is short", (termination) => {
+  const outcome: AttemptOutcome = { kind: "Failed", reason: "ExitNonZero", message: "exit code 3" };
+  const effects = effectsAfter("Salvaging", { outcome, termination }, { type: "COLLECTED", outputs: {}, artifacts: 1 });
+  expect(effects).toMatchObject([{ type: "upload", isTerminated: termination !== undefined }]);
 });

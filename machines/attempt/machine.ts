@@ -7,23 +7,43 @@ import type { MachineTypes } from "../lib/meta.ts";
 import { remember } from "../lib/write.ts";
 import * as updates from "./context.ts";
 import type { AttemptEffect, AttemptEvent } from "./events.ts";
-import { needsUpload, noOutcome, wasInterrupted } from "./outcome.ts";
+import { isSaved, needsUpload, noOutcome, wasInterrupted } from "./outcome.ts";
 
 export type { AttemptEffect, AttemptEvent };
 
+/**
+ * What the rest of the agent may ask about an attempt:
+ * - `unclaimed`: The Run can still be handed back.
+ * - `beforeExit`: The program is being prepared or is running.
+ * - `executing`: The program is running.
+ */
+type Tag = "unclaimed" | "beforeExit" | "executing";
+
 const base = setup({
-  types: {} as MachineTypes<updates.AttemptContext, AttemptEvent, AttemptEffect>,
+  types: {} as MachineTypes<updates.AttemptContext, AttemptEvent, AttemptEffect, Tag>,
   actions: {
     claim: emit({ type: "claim" }),
     prepare: emit({ type: "prepare" }),
     stage: emit({ type: "stage" }),
     start: emit({ type: "start" }),
-    collect: emit({ type: "collect" }),
-    upload: emit({ type: "upload" }),
-    kill: emit({ type: "kill" }),
-    report: emit(({ context }) => ({ type: "report" as const, outcome: context.outcome ?? noOutcome })),
-    cleanup: emit({ type: "cleanup" }),
+    follow: emit({ type: "follow" }),
+    reattach: emit({ type: "reattach" }),
+    collect: emit(({ context }) => ({ type: "collect" as const, outcome: context.outcome })),
+    upload: emit(({ context: { outcome, termination } }) => ({
+      type: "upload" as const,
+      outcome,
+      isTerminated: termination !== undefined,
+    })),
+    limitUpload: emit({ type: "limitUpload" }),
+    kill: emit(({ context, event }) => ({ type: "kill" as const, ...updates.killOf(context, event) })),
+    report: emit(({ context: { outcome = noOutcome, howKilled } }) => ({
+      type: "report" as const,
+      outcome,
+      howKilled,
+    })),
+    cleanup: emit(({ context }) => ({ type: "cleanup" as const, isSaved: isSaved(context.outcome) })),
     forget: emit({ type: "forget" }),
+    release: emit({ type: "release" }),
   },
   guards: {
     /** The executor knows the execution. */
@@ -42,6 +62,10 @@ const base = setup({
      */
     failedWithArtifacts: ({ context }, { artifacts }: { artifacts: number }) =>
       needsUpload(context.outcome) && artifacts > 0,
+    /** Termination of the Run has been requested. */
+    isTerminated: ({ context }) => context.termination !== undefined,
+    /** Termination of the Run has not been requested before. */
+    isFirstRequest: ({ context }) => context.termination === undefined,
     /** There is an outcome to report. */
     hasOutcome: ({ context }) => context.outcome !== undefined,
   },
@@ -49,14 +73,22 @@ const base = setup({
 
 const discardOutcome = {
   target: "Done",
-  actions: ["cleanup", "forget"],
+  actions: ["cleanup", "forget", "release"],
   description: "Another component has already recorded the outcome of the Run, or the Run was deleted.",
+  meta: { writer: "agent" },
+} as const;
+
+const keepsOutcome = {
+  guard: "isFirstRequest",
+  actions: remember(updates.noteTermination),
+  description: "Termination was requested after the outcome was decided. It only shortens the upload of the artifacts.",
   meta: { writer: "agent" },
 } as const;
 
 const statechart = base.createStateConfig({
   states: {
     Assigned: {
+      tags: ["unclaimed"],
       description: "The Run is assigned to this Pod, and this agent process has not acted on it yet.",
       on: {
         ADMIT: {
@@ -81,6 +113,7 @@ const statechart = base.createStateConfig({
           {
             guard: { type: "isKnown", params: ({ event }) => event },
             target: "Executing",
+            actions: "reattach",
             description:
               "The agent restarted, and the executor still has a record of the attempt, which is either running or finished.",
             meta: { writer: "agent" },
@@ -102,22 +135,37 @@ const statechart = base.createStateConfig({
         ],
         FENCED: {
           target: "Done",
+          actions: "release",
           description: "The Run is no longer assigned to this Pod. The agent had not started any work on it.",
           meta: { writer: "agent" },
         },
       },
     },
     Claiming: {
-      description: "The agent is writing its claim to the Run's status. Other events wait until the write completes.",
+      description: "The agent is writing its claim to the Run's status. Nothing interrupts that write.",
       on: {
-        CLAIMED: {
-          target: "Preparing",
-          actions: "prepare",
-          description: "The claim is stored in the Run's status, which begins the attempt.",
-          meta: { writer: "agent" },
+        CLAIMED: [
+          {
+            guard: "isTerminated",
+            target: "Killing",
+            actions: [remember(updates.cancelAfterClaim), "kill"],
+            description: "The claim is stored, but termination was requested in the meantime.",
+            meta: { writer: "agent", reason: "Cancelled" },
+          },
+          {
+            target: "Preparing",
+            actions: "prepare",
+            description: "The claim is stored in the Run's status, which begins the attempt.",
+            meta: { writer: "agent" },
+          },
+        ],
+        CANCEL: {
+          ...keepsOutcome,
+          description: "Termination was requested. It takes effect when the claim is stored.",
         },
         FENCED: {
           target: "Done",
+          actions: "release",
           description: "The claim failed because the Run was unassigned, reassigned or deleted.",
           meta: { writer: "agent" },
         },
@@ -131,6 +179,7 @@ const statechart = base.createStateConfig({
             "The Run's timeout applies from the claim until the program exits. Later operations have separate time limits.",
           states: {
             Preparing: {
+              tags: ["beforeExit"],
               description: "The agent is creating directories and fetching the source.",
               on: {
                 PREPARED: {
@@ -151,6 +200,7 @@ const statechart = base.createStateConfig({
               },
             },
             Staging: {
+              tags: ["beforeExit"],
               description: "The agent is downloading the artifact inputs, and the snapshot of a session.",
               on: {
                 STAGED: {
@@ -173,17 +223,20 @@ const statechart = base.createStateConfig({
                 "The program is running or may have started. Its processes are stopped before any result is reported.",
               states: {
                 Starting: {
+                  tags: ["beforeExit"],
                   description:
                     "The agent is installing any missing dependencies, and asking the executor to start the program.",
                   on: {
                     STARTED: {
                       target: "Executing",
+                      actions: "follow",
                       description: "The program has started.",
                       meta: { writer: "agent" },
                     },
                   },
                 },
                 Executing: {
+                  tags: ["beforeExit", "executing"],
                   description: "The program is running.",
                   on: {
                     SAVED: {
@@ -192,6 +245,12 @@ const statechart = base.createStateConfig({
                       description:
                         "The session's files are saved. The agent stops the remaining processes before it reports the pause or the move, so a session never runs on two Pods.",
                       meta: { writer: "agent" },
+                    },
+                    LIMIT_EXCEEDED: {
+                      target: "Killing",
+                      actions: [remember(updates.exceedLimit), "kill"],
+                      description: "A session or function exceeded a limit. Its clients get the reason.",
+                      meta: { writer: "agent", reason: limitReasons },
                     },
                     EXIT: [
                       {
@@ -312,13 +371,14 @@ const statechart = base.createStateConfig({
       },
     },
     Killing: {
-      description: "The agent is aborting the current operation and stopping every process of the attempt.",
+      description:
+        "The agent is aborting the current operation and stopping every process of the attempt. The executor records the cause `timed-out` if spec.timeout has passed, and otherwise `cancelled`.",
       on: {
         GONE: [
           {
             guard: "wasInterrupted",
             target: "Salvaging",
-            actions: "collect",
+            actions: [remember(updates.noteKill), "collect"],
             description:
               "All processes of the stopped program have exited. The agent reads any outputs that the program wrote.",
             meta: { writer: "agent" },
@@ -332,12 +392,18 @@ const statechart = base.createStateConfig({
           },
           {
             target: "Done",
-            actions: ["cleanup", "forget"],
+            actions: ["cleanup", "forget", "release"],
             description:
               "All processes have exited. The agent does not report an outcome, because the Run is no longer assigned to this Pod.",
             meta: { writer: "agent" },
           },
         ],
+        STARTED: {
+          actions: "follow",
+          description: "The program started just before the kill, so its output still belongs in the log.",
+          meta: { writer: "agent" },
+        },
+        CANCEL: keepsOutcome,
         FENCED: {
           guard: "hasOutcome",
           actions: remember(updates.clearOutcome),
@@ -372,6 +438,7 @@ const statechart = base.createStateConfig({
             "The outputs are invalid or exceed a limit. The status message mentions the problem, but the Run keeps its original failure reason.",
           meta: { writer: "agent" },
         },
+        CANCEL: keepsOutcome,
         FENCED: discardOutcome,
       },
     },
@@ -392,6 +459,7 @@ const statechart = base.createStateConfig({
             "An artifact could not be stored. The status message mentions the problem, but the Run keeps its original failure reason.",
           meta: { writer: "agent" },
         },
+        CANCEL: { ...keepsOutcome, actions: [remember(updates.noteTermination), "limitUpload"] },
         INTERRUPT: {
           target: "Killing",
           actions: [remember(updates.stopSalvagingArtifacts), "kill"],
@@ -413,7 +481,7 @@ const statechart = base.createStateConfig({
       on: {
         REPORTED: {
           target: "Done",
-          actions: ["cleanup", "forget"],
+          actions: ["cleanup", "forget", "release"],
           description: "The outcome is stored. The attempt's files and the executor's record of it can be removed.",
           meta: { writer: "agent" },
         },

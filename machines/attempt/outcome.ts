@@ -49,6 +49,10 @@ export function success(outputs: Outputs, artifactRefs: ArtifactRef[]): AttemptO
   return { kind: "Succeeded", exitCode: 0, outputs, artifactRefs };
 }
 
+/** Whether the session's files are saved, for a pause or a move. */
+export const isSaved = (outcome: AttemptOutcome | undefined): boolean =>
+  outcome?.kind === "Paused" || outcome?.kind === "Moved";
+
 /** `DiskPressure` is not listed, because the files must be removed before the kubelet evicts the Pod. */
 const ownLimitReasons: readonly RunFailureReason[] = [
   "MemoryLimitExceeded",

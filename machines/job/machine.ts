@@ -21,6 +21,7 @@ import {
   failsWithoutSource,
   finished,
   skipsByIf,
+  skipsImplicitJob,
 } from "./start.ts";
 import * as updates from "./status.ts";
 import { whileQueued, whileRunning } from "./workspace.ts";
@@ -46,6 +47,7 @@ export const jobMachine = jobSetup.createMachine({
         ...awaitsNeeds,
         IF_EVALUATED: [
           ...skipsByIf,
+          ...skipsImplicitJob,
           {
             guard: { type: "runIsSuspended", params: ({ event }) => event },
             actions: stay,

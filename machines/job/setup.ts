@@ -19,6 +19,7 @@ import { type QueueFacts, queueTimeGuards } from "./queue.ts";
 import {
   type CommonJobEvent,
   hasAttemptsLeft,
+  implicitJobGuards,
   type JobIf,
   type JoinGroup,
   needsGuards,
@@ -97,6 +98,7 @@ export const jobSetup = setup({
     ...cleanupGuards,
     ...moveGuards,
     ...needsGuards,
+    ...implicitJobGuards,
     ...queueGuards,
     ...queueTimeGuards,
     /**

@@ -24,14 +24,27 @@ export interface Needs {
   readonly now: number;
 }
 
+/** What may have changed since the reused run. */
+export interface Comparison {
+  readonly isSameSource: boolean;
+  /** A job of this run reads a ConfigMap. */
+  readonly readsConfigMaps: boolean;
+  /** A job of the reused run has used installed packages. */
+  readonly usedInstallations: boolean;
+}
+
 export interface JobIf extends IfResult {
   /** The direct dependencies, followed by the indirect dependencies. */
   readonly dependencies: readonly (Pick<JobStatus, "phase" | "continued"> & { readonly id: string })[];
   /**
-   * Explains that the run excludes the job's platform or matrix values, or already has the source that the job would
-   * fetch.
+   * For the job, or for each instance of a matrix, why the run's filters exclude its platform or matrix values. Absent
+   * if they exclude nothing.
    */
-  readonly leftOut?: string;
+  readonly exclusions?: readonly (string | undefined)[];
+  /** Present for the job that fetches a Git source, if the run already has that source. */
+  readonly fetchedCommit?: string;
+  /** Present for the job that compares a run with the run that it reuses. */
+  readonly comparison?: Comparison;
   /** Present if a concurrency group has replaced a dependency: the value of `if` when `cancelled()` is true. */
   readonly valueIfCancelled?: boolean;
   readonly isSuspended: boolean;
@@ -146,11 +159,19 @@ export const needsGuards = {
   unhandledFailureInNeeds: (_: unknown, event: JobIf) => !event.checksStatus && firstUnsuccessful(event) !== undefined,
   /** A concurrency group has replaced a direct or indirect dependency, and `if` is true only while `cancelled()` is false. */
   followsReplacedJob: (_: unknown, { value, valueIfCancelled }: JobIf) => value === true && valueIfCancelled === false,
-  /** The run excludes the job's platform or matrix values, or already has the source that the job would fetch. */
-  isLeftOut: (_: unknown, { leftOut }: JobIf) => leftOut !== undefined,
+  /** The run's filters exclude the platform or the matrix values of the job, or of every instance of a matrix. */
+  filtersExcludeAll: (_: unknown, { exclusions }: JobIf) => exclusions?.every((each) => each !== undefined) ?? false,
   /** The job gets the source's files, or reads `run.commit` and either checks it out or does not expect a failure. */
   needsSource: (_: unknown, use: CommitUse) =>
     use.receivesFiles || (use.readsCommit && (use.hasCheckout || !use.expectsFailure)),
+};
+
+export const implicitJobGuards = {
+  /** The job would fetch a Git source that the run already has. */
+  sourceIsFetched: (_: unknown, { fetchedCommit }: JobIf) => fetchedCommit !== undefined,
+  /** The job would compare two equal sources, and there are no ConfigMaps or installed packages to check. */
+  nothingToCompare: (_: unknown, { comparison }: JobIf) =>
+    comparison?.isSameSource === true && !comparison.readsConfigMaps && !comparison.usedInstallations,
 };
 
 export const queueGuards = {
@@ -161,11 +182,9 @@ export const queueGuards = {
   noSlotOrBackingOff: (_: unknown, event: SlotFacts) => !hasFreeSlot(event) || event.isBackingOff,
 };
 
-function leaveOut(
-  fields: updates.JobFields,
-  event: { notSelected?: string; leftOut?: string; now: number },
-): updates.JobFields {
-  return updates.end(fields, { reason: "LeftOut", message: `${event.notSelected ?? event.leftOut}`, now: event.now });
+function leaveOut<Event extends { readonly now: number }>(explain: (event: Event) => string | undefined) {
+  return (fields: updates.JobFields, event: Event): updates.JobFields =>
+    updates.end(fields, { reason: "LeftOut", message: `${explain(event)}`, now: event.now });
 }
 
 function skipAfterNeed(fields: updates.JobFields, event: JobIf): updates.JobFields {
@@ -201,11 +220,28 @@ export const skipsByIf = [
     meta: { writer: "controller", reason: "ConditionNotMet" },
   },
   {
-    guard: { type: "isLeftOut", params: facts<JobIf> },
+    guard: { type: "filtersExcludeAll", params: facts<JobIf> },
     target: "Skipped",
-    actions: write(leaveOut),
-    description:
-      "The run excludes the job's platform or matrix values, or already has the source that the job would fetch.",
+    actions: write(leaveOut(({ exclusions }: JobIf) => exclusions?.[0])),
+    description: "The run excludes the job's platform or matrix values.",
+    meta: { writer: "controller", reason: "LeftOut" },
+  },
+] as const;
+
+/** The branches of IF_EVALUATED for the jobs that kruntimes adds to a run. These jobs always have steps. */
+export const skipsImplicitJob = [
+  {
+    guard: { type: "sourceIsFetched", params: facts<JobIf> },
+    target: "Skipped",
+    actions: write(leaveOut(({ fetchedCommit }: JobIf) => `the run has already fetched commit ${fetchedCommit}`)),
+    description: "The run already has the source that the job would fetch.",
+    meta: { writer: "controller", reason: "LeftOut" },
+  },
+  {
+    guard: { type: "nothingToCompare", params: facts<JobIf> },
+    target: "Skipped",
+    actions: write(leaveOut<JobIf>(() => "the source has not changed")),
+    description: "Nothing that the job compares can have changed since the reused run.",
     meta: { writer: "controller", reason: "LeftOut" },
   },
 ] as const;
@@ -238,7 +274,7 @@ export const awaitsNeeds = {
     {
       guard: { type: "isNotSelected", params: facts<Needs> },
       target: "Skipped",
-      actions: write(leaveOut),
+      actions: write(leaveOut(({ notSelected }: Needs) => notSelected)),
       description: "The run was started for other jobs only.",
       meta: { writer: "controller", reason: "LeftOut" },
     },

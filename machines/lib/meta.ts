@@ -18,11 +18,11 @@ export interface TransitionMeta {
 }
 
 /** The `types` of a statechart's `setup`. */
-export interface MachineTypes<Context, Event, Effect = EventObject> {
+export interface MachineTypes<Context, Event, Effect = EventObject, Tag extends string = never> {
   context: Context;
   events: Event;
   emitted: Effect;
-  tags: "terminal";
+  tags: "terminal" | Tag;
   transitionMeta: TransitionMeta;
 }
 

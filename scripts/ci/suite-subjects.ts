@@ -98,6 +98,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     "failed-jobs",
     ...savedWorkspaces,
     "controllers/workflow-run/job/finished-files.ts",
+    "machines/job-files/**",
     "cli/cluster/{exec-*,job-workspace}.ts",
   ),
   ...clusterSuite("large-workspaces", ...draining, ...savedWorkspaces),

@@ -10,6 +10,7 @@ import { attemptOracle } from "./oracles/attempt.ts";
 import { batchOracle } from "./oracles/batch.ts";
 import { concurrencyOracle } from "./oracles/concurrency.ts";
 import { functionOracle } from "./oracles/function.ts";
+import { jobFilesOracle } from "./oracles/job-files.ts";
 import type { Oracle } from "./oracles/oracle.ts";
 import { persistentWorkspaceOracle } from "./oracles/persistent-workspace.ts";
 import { runOracle } from "./oracles/run.ts";
@@ -25,6 +26,7 @@ import { batchWalk } from "./samples/batch.ts";
 import { concurrencyWalk } from "./samples/concurrency.ts";
 import { functionWalk } from "./samples/function.ts";
 import { jobWalk } from "./samples/job.ts";
+import { jobFilesWalk } from "./samples/job-files.ts";
 import { jobMatrixWalk } from "./samples/job-matrix.ts";
 import { jobWorkflowWalk } from "./samples/job-workflow.ts";
 import { persistentWorkspaceWalk } from "./samples/persistent-workspace.ts";
@@ -61,6 +63,7 @@ const models: Readonly<Record<string, Model>> = {
   "workflow-run": { walk: workflowRunWalk, oracle: workflowRunOracle, schema: WorkflowRunStatus },
   job: { walk: jobWalk, oracle: jobOracle, schema: JobStatus },
   step: { walk: stepWalk, oracle: stepOracle, schema: StepStatus },
+  "job-files": { walk: jobFilesWalk, oracle: jobFilesOracle },
   "job-matrix": { walk: jobMatrixWalk, oracle: jobMatrixOracle, schema: JobStatus },
   "job-workflow": { walk: jobWorkflowWalk, oracle: jobWorkflowOracle, schema: JobStatus },
   "step-action": { walk: stepActionWalk, oracle: stepActionOracle, schema: StepStatus },

@@ -55,7 +55,7 @@ describe.each(modelled)("$name", (lifecycle) => {
     expect(reachable.size, "fewer paths are reachable than before").toBeGreaterThanOrEqual(walk.minimumPaths);
   });
 
-  // The attempt's statechart has no status. restart.test.ts crashes its agent at every step instead.
+  // These statecharts store no phase. For the attempt, restart.test.ts crashes the agent at every step instead.
   if (lifecycle.persistence === undefined) return;
 
   test("a path ends the same when each step goes through the status", () => {

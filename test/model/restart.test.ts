@@ -138,7 +138,7 @@ class SimulatedAgent {
       case "forget":
         this.#execution = undefined;
         return undefined;
-      case "cleanup":
+      default:
         return undefined;
     }
   }

@@ -9,7 +9,7 @@ import { sizeLimitError, stepCount } from "#workflows/runs/run-size.ts";
 import { bytesOf, jobBytes, outputsFit, stepBytes } from "#workflows/runs/status-budget.ts";
 import { limitsOf, memberOf } from "#workflows/values/values.ts";
 import { budgetOf, type JobContext, jobValuesOf } from "./context.ts";
-import { needsObservers, observeIf, observeStartError, type StartError, whyLeftOut } from "./observe-start.ts";
+import { needsObservers, observeIf, observeStartError, type StartError } from "./observe-start.ts";
 import { cancelFacts } from "./observe-stop.ts";
 
 /** Evaluates the matrix of a job. */
@@ -21,7 +21,7 @@ export function matrixOf(context: JobContext): ReturnType<typeof instancesOf> {
 
 export const jobMatrixObservers: Observers<typeof jobMatrixMachine, JobContext> = {
   ...needsObservers,
-  IF_EVALUATED: (context) => observeIf(context, () => whyAllLeftOut(context)),
+  IF_EVALUATED: (context) => observeIf(context, () => instanceContexts(context)),
   CANNOT_START: (context) => observeStartError(context, matrixError(context)),
   MATRIX_RESOLVED(context, { former }) {
     const { now } = context;
@@ -53,15 +53,15 @@ export const jobMatrixObservers: Observers<typeof jobMatrixMachine, JobContext> 
   },
 };
 
-function whyAllLeftOut(context: JobContext): string | undefined {
+function instanceContexts(context: JobContext): JobContext[] {
   const known = matrixOf(context);
-  if (!known.ok) return undefined;
+  if (!known.ok) return [];
 
   const total = known.instances.length;
-  const leftOut = known.instances.map(({ index, values }) =>
-    whyLeftOut({ ...context, instance: { job: context.job.id, index, total, values } }),
-  );
-  return leftOut.includes(undefined) ? undefined : leftOut[0];
+  return known.instances.map(({ index, values }) => ({
+    ...context,
+    instance: { job: context.job.id, index, total, values },
+  }));
 }
 
 function matrixError(context: JobContext): StartError | undefined {

@@ -28,10 +28,9 @@ export function sourceFailure(context: JobContext) {
     : { ...commitUseOf(plan, job), message: `the source is not available: ${cause}` };
 }
 
-/** Returns why the source job has nothing to do. */
-export function whyAlreadyFetched(context: JobContext): string | undefined {
-  const fetched = fetchedFor(decidedSources(context), fetchOf(context.job), context.values);
-  return fetched && `the run has already fetched commit ${fetched.commit}`;
+/** Returns the commit of the source that the job would fetch, if the run already has that source. */
+export function alreadyFetchedCommit(context: JobContext): string | undefined {
+  return fetchedFor(decidedSources(context), fetchOf(context.job), context.values)?.commit;
 }
 
 /** Returns why the source job cannot start. */

@@ -1,6 +1,6 @@
 import { hasFirstRules, rulesVersionOf } from "#api/workflows/rules-version.ts";
 import { type jobMachine, newJob } from "#machines/job/machine.ts";
-import type { Slots } from "#machines/job/start.ts";
+import type { Comparison, Slots } from "#machines/job/start.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
@@ -14,7 +14,7 @@ import { followsReplacedJob, memberOf, progressOfNeeds, withReplacedAsFailed } f
 import { holdsGroup, rejectionReason, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, type Jobs, jobValuesOf } from "./context.ts";
-import { isSourcePending, sourceFailure, whyAlreadyFetched } from "./observe-source.ts";
+import { alreadyFetchedCommit, isSourcePending, sourceFailure } from "./observe-source.ts";
 import { cancelFacts, continuedMarker } from "./observe-stop.ts";
 
 /** The observers that every kind of job has. */
@@ -37,7 +37,7 @@ export const needsObservers = {
       now,
     };
   },
-  IF_EVALUATED: (context: JobContext) => observeIf(context, () => whyLeftOut(context)),
+  IF_EVALUATED: (context: JobContext) => observeIf(context, () => [context]),
   SOURCE_FAILED(context: JobContext) {
     const failure = sourceFailure(context);
     return failure && { ...failure, ...continuedMarker(context), now: context.now };
@@ -73,8 +73,11 @@ export const slotFacts = ({ slots, isSuspended, isRunAboutToEnd }: JobContext): 
   isAboutToEnd: isRunAboutToEnd,
 });
 
-/** Evaluates a job's `if`. The job's other expressions may be evaluated only if it is true. */
-export function observeIf(context: JobContext, findLeftOut: () => string | undefined) {
+/**
+ * Evaluates a job's `if`. The job's other expressions may be evaluated only if it is true.
+ * @param members returns the job itself, or the instances of a matrix
+ */
+export function observeIf(context: JobContext, members: () => readonly JobContext[]) {
   const { job, jobs, instance, runStop, isSuspended, now } = context;
   const isStopping = runStop?.hasCleanupJobs === true;
   // The condition applies to a matrix as a whole, and was true when the matrix started. It can be false after a Skip.
@@ -83,11 +86,10 @@ export function observeIf(context: JobContext, findLeftOut: () => string | undef
     const { phase, continued } = memberOf(jobs, id) ?? newJob();
     return { id, phase, ...(continued && { continued }) };
   });
-  const leftOut = result.ok && result.holds ? findLeftOut() : undefined;
   return {
     ...ifResult(job.if, result),
     ...(!result.ok && continuedMarker(context)),
-    ...(leftOut !== undefined && { leftOut }),
+    ...(result.ok && result.holds && observeWork(context, members())),
     dependencies,
     ...(followsReplacedJob(job, jobs) && { valueIfCancelled: instance !== undefined || ignoresReplacement(context) }),
     isSuspended,
@@ -125,13 +127,15 @@ export function observeStartError(context: JobContext, error: StartError | undef
   return error && { ...error, ...continuedMarker(context), now: context.now };
 }
 
-/** Returns why a job or a matrix instance that is ready to run is left out. */
-export function whyLeftOut(context: JobContext): string | undefined {
-  return (
-    context.values.dialect?.whyLeftOut(context.job, jobValuesOf(context)) ??
-    whyAlreadyFetched(context) ??
-    whyNotCompared(context)
-  );
+/** Reports the facts that can leave a job without work, although its condition is true. */
+function observeWork(context: JobContext, members: readonly JobContext[]) {
+  const exclusions = members.map((member) => member.values.dialect?.whyLeftOut(member.job, jobValuesOf(member)));
+  const fetchedCommit = alreadyFetchedCommit(context);
+  return {
+    ...(exclusions.some((each) => each !== undefined) && { exclusions }),
+    ...(fetchedCommit !== undefined && { fetchedCommit }),
+    ...(isComparison(context.job) && { comparison: observeComparison(context) }),
+  };
 }
 
 /** A stopping run makes no plan, so its cleanup jobs must not wait for one. */
@@ -140,11 +144,11 @@ function isReusePending({ reuse, runStop, plan, job, currentSource }: JobContext
   return isComparison(job) ? plan.source !== undefined && currentSource === undefined : !isImplicitJob(job);
 }
 
-/** Returns why the job that compares the sources has nothing to do. */
-function whyNotCompared({ plan, job, earlier, currentSource }: JobContext): string | undefined {
-  if (!isComparison(job) || plan.jobs.values().some((other) => configMapKeys(plan, other).length > 0)) return undefined;
-  if (earlier?.compiled && usedInstallations(earlier.compiled.run).length > 0) return undefined;
-
-  const before = earlier?.compiled && sourceOf(earlier.compiled);
-  return isSameSource(before, currentSource) ? "the source has not changed" : undefined;
+function observeComparison({ plan, earlier, currentSource }: JobContext): Comparison {
+  const compiled = earlier?.compiled;
+  return {
+    isSameSource: isSameSource(compiled && sourceOf(compiled), currentSource),
+    readsConfigMaps: plan.jobs.values().some((job) => configMapKeys(plan, job).length > 0),
+    usedInstallations: compiled !== undefined && usedInstallations(compiled.run).length > 0,
+  };
 }

@@ -9,9 +9,10 @@
  *
  * 1. `claim` stores the `Running` phase before anything starts, so that an attempt never starts twice.
  * 2. `prepare` creates the directories and fetches the source, and `stage` adds the input artifacts.
- * 3. `start` lets the Run's mode (`run-mode.ts`) start the work, and the mode follows it to its end.
+ * 3. `start` and `follow` let the Run's mode (`run-mode.ts`) start the work, and follow it to its end.
  * 4. `collect` reads the outputs, and `upload` stores the artifacts.
- * 5. `report` writes the result, and `cleanup` and `forget` remove the files and the executor's record.
+ * 5. `report` writes the result, `cleanup` and `forget` remove the files and the executor's record, and `release` frees
+ *    the slot.
  *
  * A cancellation, a timeout or the loss of the assignment leads to `kill`, which aborts the running effect.
  */
@@ -21,11 +22,10 @@ import type { Amounts } from "#api/kubernetes/quantity.ts";
 import { annotations } from "#api/labels.ts";
 import { isTerminal, requestsOf } from "#api/runs/spec.ts";
 import { terminationOf } from "#api/sessions/moving.ts";
-import { killDeadlineOf } from "#api/sessions/pausing.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { removePausedRun, removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
-import type { Interruption } from "#machines/attempt/events.ts";
+import type { Interruption, Kill } from "#machines/attempt/events.ts";
 import {
   type AttemptEffect,
   type AttemptEvent,
@@ -36,7 +36,7 @@ import {
 import { step } from "#machines/lib/settle.ts";
 import type { ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import { maskedLogger } from "#runtime/logs/text-mask.ts";
-import { type Cancel, sleep } from "#system/ports.ts";
+import { sleep } from "#system/ports.ts";
 import { stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
@@ -46,6 +46,7 @@ import type { MoveRequest, Service } from "../services/service.ts";
 import { sharesIn } from "../sharing/background.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
 import { reportCommit, reportOutcome, writeClaim } from "./attempt-status.ts";
+import { AttemptTimer } from "./attempt-timer.ts";
 import { collect, salvage } from "./collect.ts";
 import { killAttempt } from "./execute.ts";
 import { type PreparedAttempt, prepare } from "./prepare.ts";
@@ -82,19 +83,8 @@ export class AttemptRunner {
   readonly #pending = new Set<Promise<void>>();
   /** Settles when the Run's files have been removed, or the removal has failed. */
   #removed: Promise<void> = Promise.resolve();
-  #cancelTimeout: Cancel | undefined;
-  /** The time for which the timer was set. A session can change its timeout, and an installation postpones it. */
-  #deadline: number | undefined;
-  #killCause: "cancelled" | "timed-out" = "cancelled";
-  /** Replaces the Runtime's grace period after an interruption, because the Pod may have less time left. */
-  #graceMs: number | undefined;
-  /** Describes how the program ended when it was killed, for the status message. */
-  #howKilled: string | undefined;
-  /**
-   * The message of a requested termination. It is saved because the statechart ignores CANCEL while the claim is in
-   * flight.
-   */
-  #termination: string | undefined;
+  readonly #timer: AttemptTimer;
+  /** Shortens the time limit of the upload. */
   readonly #terminated = new AbortController();
   #ending: Promise<void> | undefined;
   #isAskedToMove = false;
@@ -103,11 +93,11 @@ export class AttemptRunner {
 
   constructor(run: Run, context: RunnerContext) {
     this.runUid = run.metadata.uid;
-    this.#deadline = killDeadlineOf(run);
     this.epoch = run.status?.assignmentEpoch ?? 0;
     this.requests = requestsOf(run.spec) ?? {};
     const deps = { ...context.deps, ...context.deps.volumeOf?.(run) };
     this.#attempt = new Attempt(run, deps);
+    this.#timer = new AttemptTimer(deps.clock, this.#attempt, () => this.#timeOut());
     const logger = maskedLogger(deps.logger, this.#attempt.log.mask);
     this.#context = { ...context, deps: { ...deps, logger } };
     this.#identity = run.spec.identity && new AttemptIdentity(this.#context, this.#attempt, run.spec.identity);
@@ -115,49 +105,21 @@ export class AttemptRunner {
   }
 
   #send(event: AttemptEvent): void {
-    const { shutdownSignal, onDone } = this.#context;
-    if (shutdownSignal.aborted) return;
+    if (this.#context.shutdownSignal.aborted) return;
 
-    // 1. Let the statechart decide, and start its effects.
-    const next = step(attemptMachine, this.#snapshot, event);
-    this.#snapshot = next.snapshot;
-    for (const effect of next.effects) this.#perform(effect);
-
-    // 2. Catch up with what had to wait for this event.
-    if (event.type === "CLAIMED") this.#cancel();
-    if (event.type === "STARTED" && this.#hasNewDeadline) this.#armTimeout();
-    // The statechart must receive STARTED before it can accept the program's exit.
-    if (event.type === "STARTED") this.#followProgram();
-    if (event.type === "STARTED" || this.done) this.#opened.resolve();
-
-    // 3. After the last transition, release everything and free the slot.
-    if (next.changed && this.done) {
-      this.mode.host?.close("the session has ended");
-      this.#identity?.stop();
-      this.#cancelTimeout?.();
-      this.#processesExited.abort("gone");
-      // The next attempt of the Run uses the same directories.
-      void this.#removed.then(() => shutdownSignal.aborted || onDone(this));
-    }
+    const { snapshot, effects } = step(attemptMachine, this.#snapshot, event);
+    this.#snapshot = snapshot;
+    for (const effect of effects) this.#perform(effect);
   }
 
   #perform(effect: AttemptEffect): void {
     const { deps, shutdownSignal } = this.#context;
-    const { outcome } = this.#snapshot.context;
     switch (effect.type) {
       case "claim":
         this.#runEffect(() => this.#claim());
         return;
       case "prepare":
-        this.#runEffect(async (signal) => {
-          this.#prepared = await prepare(this.#context, this.run, this.#attempt.layout, signal);
-          await this.#attempt.log.maskSecrets(this.#prepared.variables?.secrets ?? []);
-          const { event, commit, variables } = this.#prepared;
-          this.#attempt.configMaps = variables && (await configMapsOf(deps, this.run, variables.env));
-          if (commit && !(await reportCommit(this.#context, this.#attempt, commit))) return { type: "FENCED" };
-          if (event.type !== "PREPARED" || this.#identity === undefined) return event;
-          return (await this.#identity.start(signal)) ?? event;
-        });
+        this.#runEffect((signal) => this.#prepare(signal));
         return;
       case "stage":
         this.#runEffect(async (signal) => {
@@ -168,28 +130,46 @@ export class AttemptRunner {
       case "start":
         this.#runEffect((signal) => this.mode.start(this.#prepared ?? {}, signal));
         return;
+      case "follow":
+        this.#timer.refresh();
+        this.#followProgram();
+        this.#opened.resolve();
+        return;
+      case "reattach":
+        this.#attempt.tokensMasked = this.#identity?.resume();
+        this.#followProgram();
+        return;
       case "collect":
-        this.#runEffect(() => (outcome ? salvage(deps, this.#attempt, outcome) : collect(deps, this.#attempt)));
+        this.#runEffect(() =>
+          effect.outcome ? salvage(deps, this.#attempt, effect.outcome) : collect(deps, this.#attempt),
+        );
         return;
       case "upload": {
-        const program = { secrets: this.#attempt.log.allSecrets, outcome, terminated: this.#terminated.signal };
+        const terminated = effect.isTerminated ? AbortSignal.abort("terminated") : this.#terminated.signal;
+        const program = { secrets: this.#attempt.log.allSecrets, outcome: effect.outcome, terminated };
         this.#runEffect((signal) => upload(this.#context, this.run, this.#attempt.layout, program, signal));
         return;
       }
+      case "limitUpload":
+        this.#terminated.abort("terminated");
+        return;
       case "kill":
-        this.#kill();
+        this.#kill(effect);
         return;
       case "report":
-        this.#runEffect(() => reportOutcome(this.#context, this.#attempt, effect.outcome, this.#howKilled));
+        this.#runEffect(() => reportOutcome(this.#context, this.#attempt, effect.outcome, effect.howKilled));
         return;
       case "cleanup":
         this.#identity?.stop();
-        this.#removed = this.#background("could not remove the Run's files", () => this.#removeFiles());
+        this.#removed = this.#background("could not remove the Run's files", () => this.#removeFiles(effect.isSaved));
         return;
       case "forget":
         void this.#background("could not remove the attempt from the executor", () =>
           new ExecutorCalls(deps, shutdownSignal).forget(this.id),
         );
+        return;
+      case "release":
+        this.#release();
         return;
       default:
         effect satisfies never;
@@ -201,25 +181,17 @@ export class AttemptRunner {
   }
 
   get done(): boolean {
-    return this.#snapshot.value === "Done";
+    return this.#snapshot.hasTag("terminal");
   }
 
   /** Whether the Run is unclaimed and no claim is in flight. */
   get waiting(): boolean {
-    return this.#snapshot.value === "Assigned";
+    return this.#snapshot.hasTag("unclaimed");
   }
 
   /** Whether the Run is a task whose program has yet to exit. */
   get isRunningTask(): boolean {
-    return (
-      !this.mode.isService && ["Preparing", "Staging", "Starting", "Executing"].includes(String(this.#snapshot.value))
-    );
-  }
-
-  /** Whether the session's files are saved, for a pause or a move. */
-  get #isSaved(): boolean {
-    const kind = this.#snapshot.context.outcome?.kind;
-    return kind === "Paused" || kind === "Moved";
+    return !this.mode.isService && this.#snapshot.hasTag("beforeExit");
   }
 
   /** Whether the session is going to need the store, because its Pod is being deleted or its node is cordoned. */
@@ -266,7 +238,7 @@ export class AttemptRunner {
   /** Stops the attempt because its Pod is being deleted. An attempt that is not active ignores this. */
   interrupt(interruption: Interruption, { graceMs, isFinal }: { graceMs: number; isFinal: boolean }): void {
     this.#attempt.forbidsRetry ||= isFinal;
-    this.#graceMs = graceMs;
+    this.#attempt.graceMs = graceMs;
     this.#send({ type: "INTERRUPT", ...interruption });
   }
 
@@ -285,16 +257,7 @@ export class AttemptRunner {
     if (exitTime !== undefined) this.#attempt.unattendedMs = Math.max(0, this.#context.deps.clock.now() - exitTime);
 
     this.#send(event);
-    if (this.#snapshot.value === "Executing") {
-      this.#attempt.tokensMasked = this.#identity?.resume();
-      this.#followProgram();
-    }
-
-    // The timeout applies to the program's exit time, no matter how long the agent was down.
-    const deadline = killDeadlineOf(this.run) ?? Number.POSITIVE_INFINITY;
-    if ((exitTime ?? this.#context.deps.clock.now()) > deadline) this.#timeOut();
-    else if (exitTime === undefined) this.#armTimeout();
-
+    this.#timer.resume(exitTime);
     this.observe(this.run);
   }
 
@@ -307,7 +270,7 @@ export class AttemptRunner {
     }
 
     this.#attempt.run = run;
-    if (this.#hasNewDeadline) this.#armTimeout();
+    this.#timer.refresh();
 
     const termination = terminationOf(run);
     if (termination === undefined) {
@@ -317,36 +280,27 @@ export class AttemptRunner {
 
     this.#noteEnding();
     // After an agent restart, a service has no host until it is open again; it then observes the Run once more.
-    const isServing = this.mode.host !== undefined || (this.mode.isService && this.#snapshot.value === "Executing");
+    const isServing = this.mode.host !== undefined || (this.mode.isService && this.#snapshot.hasTag("executing"));
     if (termination.mode === "Drain" && isServing) {
       this.mode.host?.drain(termination.message ?? "a drain was requested");
       return;
     }
 
-    this.#termination = termination.message ?? "cancelled by user";
-    this.#terminated.abort("terminated");
-    this.#cancel();
-  }
-
-  #cancel(): void {
-    if (this.#termination === undefined) return;
-    if (this.#snapshot.value !== "Killing") this.#killCause = "cancelled";
-
-    this.#send({ type: "CANCEL", message: this.#termination });
+    this.#send({ type: "CANCEL", message: termination.message ?? "cancelled by user" });
   }
 
   #isStillAssigned(run: Run): boolean {
     return isAssignedHere(run, this.#context.deps, this.epoch) && !isTerminal(run.status?.phase);
   }
 
-  async #removeFiles(): Promise<void> {
+  async #removeFiles(isSaved: boolean): Promise<void> {
     const { deps, pools } = this.#context;
     const { layout } = this.#attempt;
 
     if (layout.workspace === undefined) await deps.sourceReads?.release(readsOwner(this.run));
     // The processes of a Run that shares its workspace can outlive the Run.
     await pools.environments.release(layout.attemptDirectory, () => sharesIn(this.run) === undefined);
-    await (this.#isSaved ? removePausedRun(deps.files, layout, this.id) : removeRun(deps.files, layout));
+    await (isSaved ? removePausedRun(deps.files, layout, this.id) : removeRun(deps.files, layout));
   }
 
   /** Runs an effect and sends its result. An unexpected error fails the attempt, so that the attempt does not hang. */
@@ -385,29 +339,34 @@ export class AttemptRunner {
     if (written.kind === "fenced") return { type: "FENCED" };
 
     this.#attempt.markClaimed(written.run);
-    this.#armTimeout();
+    this.#timer.start();
     return { type: "CLAIMED" };
   }
 
-  get #hasNewDeadline(): boolean {
-    return this.run.status?.startTime !== undefined && killDeadlineOf(this.run) !== this.#deadline;
+  async #prepare(signal: AbortSignal): Promise<AttemptEvent> {
+    this.#prepared = await prepare(this.#context, this.run, this.#attempt.layout, signal);
+    await this.#attempt.log.maskSecrets(this.#prepared.variables?.secrets ?? []);
+
+    const { event, commit, variables } = this.#prepared;
+    this.#attempt.configMaps = variables && (await configMapsOf(this.#context.deps, this.run, variables.env));
+    if (commit && !(await reportCommit(this.#context, this.#attempt, commit))) return { type: "FENCED" };
+    if (event.type !== "PREPARED" || this.#identity === undefined) return event;
+    return (await this.#identity.start(signal)) ?? event;
   }
 
-  #armTimeout(): void {
-    const { clock } = this.#context.deps;
-    this.#cancelTimeout?.();
-    const deadline = killDeadlineOf(this.run);
-    this.#deadline = deadline;
-    if (deadline === undefined) return;
+  #release(): void {
+    const { shutdownSignal, onDone } = this.#context;
+    this.#opened.resolve();
+    this.mode.host?.close("the session has ended");
+    this.#identity?.stop();
+    this.#timer.stop();
+    this.#processesExited.abort("gone");
 
-    this.#cancelTimeout = clock.after(Math.max(0, deadline - clock.now()), () =>
-      this.#hasNewDeadline ? this.#armTimeout() : this.#timeOut(),
-    );
+    // The next attempt of the Run uses the same directories.
+    void this.#removed.then(() => shutdownSignal.aborted || onDone(this));
   }
 
   #timeOut(): void {
-    if (this.#snapshot.value !== "Killing") this.#killCause = "timed-out";
-
     this.#send({ type: "TIMEOUT", message: `the attempt ran longer than ${this.run.spec.timeout}` });
   }
 
@@ -430,11 +389,7 @@ export class AttemptRunner {
     if (this.mode.host === undefined) return;
 
     const breach = this.#attempt.breachIn(health);
-    if (breach !== undefined && this.#snapshot.value === "Executing") {
-      this.mode.host.close(breach.message);
-      this.#send({ type: "FAILED", ...breach });
-    }
-
+    if (breach !== undefined) this.#send({ type: "LIMIT_EXCEEDED", ...breach });
     if (health.bootId === this.#attempt.bootId) return;
 
     this.#send({ type: "FAILED", reason: "AttemptLost", message: "the Runtime container restarted" });
@@ -445,7 +400,7 @@ export class AttemptRunner {
       send: (event) => this.#send(event),
       runEffect: (effect) => this.#runEffect(effect),
       track: (work) => this.#track(work),
-      onKilled: (cause) => (cause === "cancelled" ? this.#cancel() : this.#timeOut()),
+      onTimedOut: () => this.#timeOut(),
       onAbandoned: () => this.#context.onDone(this),
       onReopened: () => this.observe(this.run),
       onProcessesExited: () => this.#processesExited.abort("gone"),
@@ -453,22 +408,20 @@ export class AttemptRunner {
   }
 
   /** Aborts the running effect and kills the program. Sends GONE when both have finished. */
-  #kill(): void {
+  #kill({ cause, message }: Kill): void {
     const { deps, shutdownSignal } = this.#context;
     this.#noteEnding();
-    const ended =
-      this.#killCause === "timed-out" ? "the session has ended, because it timed out" : "the session has ended";
-    this.mode.host?.close(this.#termination ?? (this.#isSaved ? "the session was paused" : ended));
+    this.mode.host?.close(message);
     this.#work.abort(new Error("the attempt was stopped"));
     this.#work = new AbortController();
     const pending = [...this.#pending];
     void (async () => {
       try {
-        const graceMs = this.mode.isService ? killGraceMs : (this.#graceMs ?? deps.gracePeriodMs);
-        this.#howKilled = await killAttempt(deps, this.id, this.#killCause, shutdownSignal, graceMs);
+        const graceMs = this.mode.isService ? killGraceMs : (this.#attempt.graceMs ?? deps.gracePeriodMs);
+        const howKilled = await killAttempt(deps, this.id, cause, shutdownSignal, graceMs);
         this.#processesExited.abort("gone");
         await Promise.all(pending);
-        this.#send({ type: "GONE" });
+        this.#send({ type: "GONE", howKilled });
       } catch (error) {
         if (!shutdownSignal.aborted)
           deps.logger.error("attempt: could not stop the program", { ...this.#attempt.logFields, error });

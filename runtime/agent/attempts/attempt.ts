@@ -34,6 +34,8 @@ export class Attempt {
   number: number;
   /** Whether a failure ends the Run, regardless of its retry policy. */
   forbidsRetry = false;
+  /** Replaces the Runtime's grace period after an interruption, because the Pod may have less time left. */
+  graceMs: number | undefined;
   layout: RunLayout;
   /** Set when a chunk of a Batch has run to its end. It is written together with the success of the Run. */
   chunk: ChunkReport | undefined;

@@ -41,8 +41,8 @@ export interface AttemptControl {
   runEffect(effect: (signal: AbortSignal) => Promise<AttemptEvent>): void;
   /** Runs work that a kill waits for. */
   track(work: () => Promise<void>): void;
-  /** Call this before you send the exit. After an agent restart, only the executor knows why the program was killed. */
-  onKilled(cause: "cancelled" | "timed-out"): void;
+  /** Call this before you send the exit. After an agent restart, only the executor knows that the program timed out. */
+  onTimedOut(): void;
   /** The program ended with its Pod, so the agent must not report a result. */
   onAbandoned(): void;
   /** The service was opened again after an agent restart. */

@@ -86,7 +86,7 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
     // unchanged until the controller has seen what happened to the Pod.
     if (context.isLeaving() && ("lost" in end || end.exit.cause === "executor-stopped")) return control.onAbandoned();
     if ("lost" in end) return control.send(await lossEvent(deps, attempt.run, end.lost, shutdownSignal));
-    if (end.exit.cause === "cancelled" || end.exit.cause === "timed-out") control.onKilled(end.exit.cause);
+    if (end.exit.cause === "timed-out") control.onTimedOut();
 
     control.send(exitEvent(end.exit, log));
   } catch (thrown) {

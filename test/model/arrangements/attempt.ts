@@ -163,12 +163,23 @@ const success: Readonly<Record<string, readonly AttemptEvent[]>> = {
 };
 
 const limited = ["Preparing", "Staging", "Starting", "Executing"];
-const cancellable = ["Assigned", ...limited, "Collecting", "Uploading"];
+const cancellable = [
+  "Assigned",
+  "Claiming",
+  ...limited,
+  "Collecting",
+  "Uploading",
+  "Killing",
+  "Salvaging",
+  "SalvagingArtifacts",
+];
 const interruptible = [...limited, "Collecting", "Uploading", "SalvagingArtifacts"];
 
 function eventsIn(snapshot: AnyMachineSnapshot, exitCode: number): AttemptEvent[] {
   const state = String(snapshot.value);
   const reason = failures[state];
+  const isTerminated = snapshot.context.termination !== undefined;
+  const isFenced = state === "Killing" && snapshot.context.outcome === undefined;
   return [
     ...(success[state] ?? []),
     ...(state === "Salvaging" && snapshot.context.outcome?.reason === "ExitNonZero"
@@ -177,7 +188,7 @@ function eventsIn(snapshot: AnyMachineSnapshot, exitCode: number): AttemptEvent[
     ...(state === "Executing" ? [{ type: "EXIT", exitCode } as const] : []),
     ...(reason === undefined ? [] : [{ type: "FAILED", reason, message } as const]),
     ...(limited.includes(state) ? [{ type: "TIMEOUT", message } as const] : []),
-    ...(cancellable.includes(state) ? [{ type: "CANCEL", message } as const] : []),
+    ...(cancellable.includes(state) && !isTerminated && !isFenced ? [{ type: "CANCEL", message } as const] : []),
     ...(state === "Done" ? [] : [{ type: "FENCED" } as const]),
   ];
 }
@@ -229,6 +240,23 @@ const pausedSession: Scenario<AttemptFixture, AttemptEvent> = {
   },
 };
 
+const sessionOverLimit: Scenario<AttemptFixture, AttemptEvent> = {
+  ...pausedSession,
+  name: "a session that exceeds a limit",
+  events: ({ value }) =>
+    value === "Executing"
+      ? [{ type: "LIMIT_EXCEEDED", reason: "MemoryLimitExceeded", message }]
+      : (success[String(value)] ?? []).slice(0, 1),
+};
+
+const lateStart: Scenario<AttemptFixture, AttemptEvent> = {
+  ...scenario("a program that starts while it is cancelled", 0),
+  events({ value }) {
+    if (value === "Starting") return [{ type: "CANCEL", message }];
+    return value === "Killing" ? [{ type: "STARTED" }] : (success[String(value)] ?? []).slice(0, 1);
+  },
+};
+
 const outlastedDrain = (exitCode: number): Scenario<AttemptFixture, AttemptEvent> => ({
   name: `a Run whose workspace must be saved, with exit code ${exitCode}`,
   start: newAttempt(),
@@ -269,6 +297,8 @@ export const attemptArrangements = arranged<AttemptFixture, AttemptEvent>({
     scenario("a program that ends well", 0),
     scenario("a program that ends badly", 3),
     pausedSession,
+    sessionOverLimit,
+    lateStart,
     outlastedDrain(0),
     outlastedDrain(3),
     afterRestart("Known"),
@@ -303,6 +333,11 @@ export const attemptArrangements = arranged<AttemptFixture, AttemptEvent>({
     },
     UPLOADED: (fixture) => fixture.advance("Uploading", "Reporting"),
     FAILED: (fixture, { reason }) => fail(fixture, reason),
+    LIMIT_EXCEEDED(fixture, { reason }) {
+      const breaches = [{ runUid: fixture.uid, attempt: 1, breach: { reason, message } }];
+      fixture.hold("Killing");
+      fixture.agentFixture.executor.setHealth({ healthy: true, message: "", breaches });
+    },
     async TIMEOUT(fixture) {
       fixture.hold("Killing");
     },

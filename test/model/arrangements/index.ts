@@ -4,6 +4,7 @@ import { batchArrangements } from "./batch.ts";
 import { concurrencyArrangements } from "./concurrency.ts";
 import { functionArrangements } from "./function.ts";
 import { jobArrangements } from "./job.ts";
+import { jobFilesArrangements } from "./job-files.ts";
 import { jobMatrixArrangements } from "./job-matrix.ts";
 import { jobWorkflowArrangements } from "./job-workflow.ts";
 import { persistentWorkspaceArrangements } from "./persistent-workspace.ts";
@@ -27,6 +28,7 @@ const arrangements: Readonly<Record<string, AnyArrangements>> = {
   "persistent-workspace": persistentWorkspaceArrangements,
   "workflow-run": workflowRunArrangements,
   job: jobArrangements,
+  "job-files": jobFilesArrangements,
   "job-matrix": jobMatrixArrangements,
   "job-workflow": jobWorkflowArrangements,
   "step-action": stepActionArrangements,

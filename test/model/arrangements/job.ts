@@ -4,6 +4,7 @@ import { persistentWorkspaces } from "#api/resources.ts";
 import { type JobEvent, restoreJob } from "#machines/job/machine.ts";
 import { archiveOf } from "../samples/samples.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
+import { implicitJobScenarios } from "./implicit-jobs.ts";
 import { namespace } from "./pool.ts";
 import { arrangeNeeds, arrangeQueue, arrangeSuspension, jobScenarios, suspensionEvents } from "./shared-scenarios.ts";
 import { artifact, job, step, WorkflowFixture } from "./workflow-fixture.ts";
@@ -268,6 +269,7 @@ const shared = jobScenarios(WorkflowFixture, restoreJob, build);
 export const jobArrangements = arranged<WorkflowFixture, JobEvent>({
   scenarios: [
     ...shared.needs,
+    ...implicitJobScenarios,
     ...shared.queue(),
     shared.suspended,
     shared.backlog,

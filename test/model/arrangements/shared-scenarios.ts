@@ -31,6 +31,7 @@ import {
 } from "../samples/turns.ts";
 import type { Arrangements, Event, Scenario } from "./arranged.ts";
 import { finishEarlierRun, reuse } from "./earlier-run.ts";
+import { provideSource } from "./implicit-jobs.ts";
 import { namespace } from "./pool.ts";
 import { job, runName, step, type WorkflowFixture, type WorkflowFixtureOptions } from "./workflow-fixture.ts";
 
@@ -142,7 +143,7 @@ export function jobScenarios<S extends WorkflowFixture>(
       follows: (_, { type }) => (type === "NEEDS_SEEN" ? { ...trueIf, value: false } : undefined),
     },
     scenario("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
-    scenario("a job that a filter excludes", { ...trueIf, leftOut: "--matrix" }, from(byFilter), "Waiting", id),
+    scenario("a job that a filter excludes", { ...trueIf, exclusions: ["--matrix"] }, from(byFilter), "Waiting", id),
     scenario("a job whose source cannot be fetched", sourceFailed, from(withInvalidRef)),
     ...(["Succeeded", "Failed", "Cancelled", "Skipped"] as const).map((endedAs) =>
       scenario("a job of a retried run", { ...retryRequested, endedAs }, needing, endedAs),
@@ -216,8 +217,9 @@ export const arrangeNeeds: Omit<Arrangements<WorkflowFixture, CommonJobEvent>["a
     await fixture.exists();
   },
   SOURCE_FAILED: exists,
-  async IF_EVALUATED(fixture, { dependencies }) {
+  async IF_EVALUATED(fixture, { dependencies, fetchedCommit, comparison }) {
     await fixture.exists();
+    if (fetchedCommit ?? comparison) await provideSource(fixture);
     if (dependencies.length > 0) await fixture.fail("first", "test");
   },
   async SKIP_REQUESTED(fixture) {

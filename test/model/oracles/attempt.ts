@@ -30,7 +30,9 @@ const fenced = ({ before }: Move) => [
 
 /** An attempt that was interrupted from outside may have written something that is still needed. */
 const cutShort = (before: Status) =>
-  ["Cancelled", "Timeout", "PodDeleted"].some((word) => JSON.stringify(before.outcome)?.includes(`"${word}"`));
+  ["Cancelled", "Timeout", "PodDeleted", "MemoryLimitExceeded"].some((word) =>
+    JSON.stringify(before.outcome)?.includes(`"${word}"`),
+  );
 
 const part = (attempt: Status, name: string) =>
   (attempt.outcome as Readonly<Record<string, unknown>> | undefined)?.[name];
@@ -39,33 +41,43 @@ const part = (attempt: Status, name: string) =>
 const interruptible = ["CANCEL", "FENCED"];
 const limited = [...interruptible, "INTERRUPT", "TIMEOUT", "FAILED"];
 
+/** A state that a termination cannot interrupt remembers the first request. */
+const remembersTermination = { CANCEL: (before: Status) => !has(before, "termination") };
+
+function expectedWork({ before, after, event }: Move): string {
+  // A program that starts during the kill may still print something.
+  if (event.type === "STARTED") return "follow";
+  if (before.phase === after.phase) return before.phase === "SalvagingArtifacts" ? "limitUpload" : "";
+  return after.phase === "Executing" ? "reattach" : (work[after.phase] ?? "");
+}
+
 export const attemptOracle: Oracle = {
   terminal: ["Done"],
   handles: {
     Assigned: always("ADMIT", "REFUSE", "RESUME", ...interruptible),
     // All other requests wait for the response to the claim.
-    Claiming: always("CLAIMED", "FENCED"),
+    Claiming: { ...always("CLAIMED", "FENCED"), ...remembersTermination },
     Preparing: always("PREPARED", ...limited),
     Staging: always("STAGED", ...limited),
     Starting: always("STARTED", ...limited),
-    Executing: always("EXIT", "SAVED", ...limited),
+    Executing: always("EXIT", "SAVED", "LIMIT_EXCEEDED", ...limited),
     Collecting: always("COLLECTED", "FAILED", "INTERRUPT", ...interruptible),
     Uploading: always("UPLOADED", "FAILED", "INTERRUPT", ...interruptible),
-    Killing: { GONE: true, FENCED: (before) => has(before, "outcome") },
+    Killing: { GONE: true, STARTED: true, FENCED: (before) => has(before, "outcome"), ...remembersTermination },
     // This state only reads from disk and nothing is running, so there is nothing to stop.
-    Salvaging: always("COLLECTED", "FAILED", "FENCED"),
+    Salvaging: { ...always("COLLECTED", "FAILED", "FENCED"), ...remembersTermination },
     // A termination only shortens the time limit of this upload.
-    SalvagingArtifacts: always("UPLOADED", "FAILED", "INTERRUPT", "FENCED"),
+    SalvagingArtifacts: { ...always("UPLOADED", "FAILED", "INTERRUPT", "FENCED"), ...remembersTermination },
     Reporting: always("REPORTED", "FENCED"),
   },
   leadsTo: {
     ADMIT: ["Claiming"],
     REFUSE: ["Reporting"],
     RESUME: ({ event }) => [resumed[String(field(event, "execution"))] ?? ""],
-    CLAIMED: ["Preparing"],
+    CLAIMED: ({ before }) => [has(before, "termination") ? "Killing" : "Preparing"],
     PREPARED: ["Staging"],
     STAGED: ["Starting"],
-    STARTED: ["Executing"],
+    STARTED: ({ before }) => [before.phase === "Killing" ? "stays" : "Executing"],
     EXIT: ({ event }) => [field(event, "exitCode") === 0 ? "Collecting" : "Salvaging"],
     COLLECTED: ({ before, event }) => {
       if (field(event, "artifacts") === 0) return ["Reporting"];
@@ -81,7 +93,11 @@ export const attemptOracle: Oracle = {
     SAVED: ["Killing"],
     INTERRUPT: ["Killing"],
     TIMEOUT: ["Killing"],
-    CANCEL: ({ before }) => [before.phase === "Assigned" ? "Reporting" : "Killing"],
+    LIMIT_EXCEEDED: ["Killing"],
+    CANCEL: ({ before: { phase } }) => {
+      if (["Claiming", "Killing", "Salvaging", "SalvagingArtifacts"].includes(phase)) return ["stays"];
+      return [phase === "Assigned" ? "Reporting" : "Killing"];
+    },
     FENCED: fenced,
     GONE: ({ before }) => [cutShort(before) ? "Salvaging" : has(before, "outcome") ? "Reporting" : "Done"],
     REPORTED: ["Done"],
@@ -91,10 +107,19 @@ export const attemptOracle: Oracle = {
     const reports = effects.includes("report");
     return claims({
       "nothing leaves Done": before.phase !== "Done" || JSON.stringify(before) === JSON.stringify(after),
-      "the work of a state is ordered on the way into it":
-        before.phase === after.phase ||
-        String(effects.filter((effect) => effect !== "cleanup" && effect !== "forget")) === (work[after.phase] ?? ""),
-      "a state that is kept orders nothing": before.phase !== after.phase || effects.length === 0,
+      "the work of a state is ordered on the way into it, and only once":
+        String(effects.filter((effect) => !["cleanup", "forget", "release"].includes(effect))) ===
+        expectedWork({ before, after, event, effects }),
+      "the slot is released exactly at the end, after everything else":
+        (effects.at(-1) === "release") === (after.phase === "Done"),
+      "a termination is never forgotten":
+        (event.type !== "CANCEL" && !has(before, "termination")) || has(after, "termination"),
+      "a late termination keeps the outcome":
+        event.type !== "CANCEL" ||
+        before.phase !== after.phase ||
+        JSON.stringify(before.outcome) === JSON.stringify(after.outcome),
+      "a termination during the claim cancels the Run":
+        event.type !== "CLAIMED" || (part(after, "kind") === "Cancelled") === has(before, "termination"),
       "nothing is prepared before the claim is stored":
         !effects.includes("prepare") || event.type === "CLAIMED" || event.type === "RESUME",
       "the program is started only from Staging": !effects.includes("start") || before.phase === "Staging",

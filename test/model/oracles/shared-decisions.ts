@@ -136,7 +136,7 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     return isSourcePending || needs.some((phase) => !ends.includes(phase)) ? ["stays"] : undefined;
   },
   IF_EVALUATED(_, event) {
-    const { dependencies, checksStatus, value, leftOut, isSuspended, message } = event as EventOf<"IF_EVALUATED">;
+    const { dependencies, checksStatus, value, isSuspended, message } = event as EventOf<"IF_EVALUATED">;
     const bad = dependencies.find(
       ({ phase, continued }) => ["Failed", "Cancelled", "Skipped"].includes(phase) && !continued,
     );
@@ -144,7 +144,12 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
       return ["Skipped", "NeedsNotSucceeded", `it depends on job ${bad.id}, which ended as ${bad.phase}`];
     if (value === false) return ["Skipped", "ConditionNotMet", message];
     if (value && field(event, "valueIfCancelled") === false) return ["Skipped", "ConditionNotMet"];
-    if (leftOut !== undefined) return ["Skipped", "LeftOut", leftOut];
+
+    const { exclusions = [], fetchedCommit, comparison } = event as EventOf<"IF_EVALUATED">;
+    if (exclusions.length > 0 && !exclusions.includes(undefined)) return ["Skipped", "LeftOut", `${exclusions[0]}`];
+    if (fetchedCommit) return ["Skipped", "LeftOut", `the run has already fetched commit ${fetchedCommit}`];
+    if (comparison && !(comparison.readsConfigMaps || comparison.usedInstallations || !comparison.isSameSource))
+      return ["Skipped", "LeftOut", "the source has not changed"];
     if (waitsForResume && isSuspended && !field(event, "isRejectedByGroup")) return ["stays"];
     return value ? undefined : ["Failed", "ExpressionFailed", message];
   },

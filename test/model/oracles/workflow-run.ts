@@ -189,7 +189,9 @@ export const workflowRunOracle: Oracle = {
     const { before, after, event } = move;
     const jobs = jobsOf(after);
     const isEnd = runEnds.includes(after.phase);
-    const counted = jobs.filter((job) => !has(job, "instances"));
+    // The comparison with a reused run is not one of the author's jobs.
+    const comparison = after.reuse && propertiesOf(after.jobs)["compare-source"];
+    const counted = jobs.filter((job) => !has(job, "instances") && job !== comparison);
     const ended = counted.filter(hasEnded).length;
     return claims({
       ...common({ terminal: runEnds }, move, ["appliedActions", "actionHistory"], event.type === "RETRY"),

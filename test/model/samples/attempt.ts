@@ -25,6 +25,7 @@ export const attemptSamples: Samples<AttemptEvent> = {
   ],
   UPLOADED: [{ type: "UPLOADED", artifactRefs: [artifact("dist.tgz", "u1")] }],
   FAILED: [{ type: "FAILED", reason: "ArtifactStoreUnavailable", message: "503" }],
+  LIMIT_EXCEEDED: [{ type: "LIMIT_EXCEEDED", reason: "MemoryLimitExceeded", message: "more than 1Gi" }],
   TIMEOUT: [{ type: "TIMEOUT", message: "longer than 5m" }],
   INTERRUPT: [{ type: "INTERRUPT", reason: "PodDeleted", message: "the Pod is being deleted" }],
   CANCEL: [{ type: "CANCEL", message: "cancelled by its owner" }],
@@ -38,6 +39,6 @@ export const attemptWalk: Walk = {
   samples: attemptSamples,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as AttemptSnapshot;
-    return [value, context.outcome, context.outputs];
+    return [value, context.outcome, context.outputs, context.termination !== undefined];
   },
 };

@@ -3,7 +3,17 @@ import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { type JobEvent, type JobSnapshot, restoreJob } from "#machines/job/machine.ts";
 import { maxCollisions } from "#machines/step/status.ts";
 import { archiveOf, artifact, at, bucket, type Samples, type Walk } from "./samples.ts";
-import { cleaningUp, commonJobSamples, outOfTime, queueSamples, resumedRun, suspendedRun } from "./turns.ts";
+import {
+  alreadyFetched,
+  cleaningUp,
+  commonJobSamples,
+  noChanges,
+  outOfTime,
+  queueSamples,
+  resumedRun,
+  suspendedRun,
+  trueIf,
+} from "./turns.ts";
 
 const message = "text for people";
 const retry = { attempts: 100, backoffMs: 0 };
@@ -45,6 +55,14 @@ const stages: readonly StepStatus[][] = [
 export const jobSamples: Samples<JobEvent> = {
   ...commonJobSamples,
   ...queueSamples,
+  IF_EVALUATED: [
+    ...commonJobSamples.IF_EVALUATED,
+    alreadyFetched,
+    ...[{}, { isSameSource: false }, { readsConfigMaps: true }, { usedInstallations: true }].map((change) => ({
+      ...trueIf,
+      comparison: { ...noChanges, ...change },
+    })),
+  ],
   BACKLOG_SEEN: [
     { type: "BACKLOG_SEEN", backlog: 55, inGroup: false },
     { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },

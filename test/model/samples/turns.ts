@@ -17,6 +17,8 @@ export const invalidIf = {
   now,
 } as const;
 export const trueIf = { ...invalidIf, value: true };
+export const alreadyFetched = { ...trueIf, fetchedCommit: "a".repeat(40) };
+export const noChanges = { isSameSource: true, readsConfigMaps: false, usedInstallations: false };
 export const failedNeed = { ...invalidIf, value: false, dependencies: [{ id: "first", phase: "Failed" }] } as const;
 export const sourceFailed = {
   type: "SOURCE_FAILED",
@@ -78,7 +80,8 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     trueIf,
     failedNeed,
     { ...failedNeed, checksStatus: true },
-    { ...trueIf, leftOut: message },
+    { ...trueIf, exclusions: [message] },
+    { ...trueIf, exclusions: [message, undefined] },
     { ...trueIf, checksStatus: true, valueIfCancelled: false },
     { ...trueIf, checksStatus: true, valueIfCancelled: true },
     { ...invalidIf, checksStatus: true, valueIfCancelled: false },

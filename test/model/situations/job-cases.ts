@@ -141,7 +141,7 @@ export function waitingCases<Event extends { readonly type: string }>(
     "a filter excludes the job": [
       { plan: compiled(byFilter), id, jobs: { "build.0": { phase: "Waiting", matrix: { n: 1 } } } },
       noNeeds,
-      { ...alone, leftOut: containing("not 1") },
+      { ...alone, exclusions: build.strategy ? [containing("not 1"), containing("not 2")] : [containing("not 1")] },
       github,
     ],
   };

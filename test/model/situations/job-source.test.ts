@@ -212,7 +212,7 @@ testCombinations(
       },
       reports: {
         NEEDS_SEEN: { needs: [], now },
-        IF_EVALUATED: expect.objectContaining(isLeftOut ? { leftOut: containing(commit) } : { value: true }),
+        IF_EVALUATED: expect.objectContaining(isLeftOut ? { fetchedCommit: commit } : { value: true }),
         SOURCE_FAILED: false,
         CANNOT_START: error !== undefined && cannotStart("SourceFailed", error),
       },

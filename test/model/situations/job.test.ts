@@ -8,6 +8,7 @@ import { type JobEvent, jobMachine } from "#machines/job/machine.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { artifact, job, step } from "../arrangements/workflow-fixture.ts";
 import { archiveOf } from "../samples/samples.ts";
+import { implicitJobCases } from "./implicit-job-cases.ts";
 import {
   cancel,
   groupCases,
@@ -203,6 +204,7 @@ testObservers("job", {
       ...waitingCases(build, resolved),
       ...instanceCases(build, resolved),
       ...groupCases(build, resolved),
+      ...implicitJobCases,
       "started jobs are waiting": [
         backlog(),
         ...satisfied,
