@@ -41,6 +41,7 @@ const isKnown: HandlesEvent = (before, event) =>
 const recording = { RECORD_ACTIONS: true, FORGET_ACTIONS: isKnown } as const;
 
 const jobsDiffer: HandlesEvent = (before, event) =>
+  field(event, "git") !== undefined ||
   differs(before.jobs ?? {}, field(event, "jobs")) ||
   differs(before.concurrency ?? [], field(event, "concurrency") ?? []);
 const allJobsEnded = (before: Status) => jobsOf(before).every(hasEnded);

@@ -35,7 +35,7 @@ export const attemptSamples: Samples<AttemptEvent> = {
 };
 
 export const attemptWalk: Walk = {
-  minimumPaths: 819,
+  minimumPaths: 895,
   samples: attemptSamples,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as AttemptSnapshot;
