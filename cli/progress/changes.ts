@@ -93,10 +93,8 @@ function* workflowFacts(
     const key = `${run.metadata.uid}/${id}`;
     if (isComparison(id, run.status) && job.phase !== "Failed") continue;
     if (job.origin !== undefined) {
-      yield [
-        `${key} kept`,
-        { phase: job.phase, attempt: 1, line: () => `${label(path)} ${job.phase} (kept from ${job.origin.name})` },
-      ];
+      const line = `${label(path)} ${job.phase} (kept from ${job.origin.name})`;
+      yield [`${key} kept`, { phase: job.phase, attempt: 1, line: () => line }];
       continue;
     }
 
