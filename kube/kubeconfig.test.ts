@@ -41,6 +41,13 @@ function config(cluster: object, user: object, context: object = {}): string {
   });
 }
 
+async function serverWithTls() {
+  const { key, cert } = makeCertificate("server");
+  const server = await new FaultyServer({ key, cert }).start();
+  cleanups.push(() => server.stop());
+  return { server, cluster: { server: server.url, "insecure-skip-tls-verify": true } };
+}
+
 function connect(file: string, clock = new VirtualClock()) {
   const access = loadClusterAccess({ file });
   const transport = httpTransport({ ...access, clock, random: seededRandom(1), logger: silentLogger });
@@ -95,8 +102,7 @@ test("certificate and key files next to the kubeconfig can be replaced while it 
 });
 
 test("an exec plugin runs once for many calls, and again when its token is rejected", async () => {
-  const server = await new FaultyServer().start();
-  cleanups.push(() => server.stop());
+  const { server, cluster } = await serverWithTls();
   let valid = "token-1";
   server.always(
     () => true,
@@ -115,7 +121,7 @@ test("an exec plugin runs once for many calls, and again when its token is rejec
   );
   const exec = { apiVersion: "client.authentication.k8s.io/v1", command: process.execPath, args: [plugin] };
   const clock = new VirtualClock();
-  const { maps } = connect(await write("config", config({ server: server.url }, { exec })), clock);
+  const { maps } = connect(await write("config", config(cluster, { exec })), clock);
   await maps.list();
   clock.advance(60_000);
   await maps.list();
@@ -130,8 +136,7 @@ test("an exec plugin runs once for many calls, and again when its token is rejec
 });
 
 test("a token file is reread as soon as its token is rejected", async () => {
-  const server = await new FaultyServer().start();
-  cleanups.push(() => server.stop());
+  const { server, cluster } = await serverWithTls();
   let valid = "one";
   server.always(
     () => true,
@@ -141,7 +146,7 @@ test("a token file is reread as soon as its token is rejected", async () => {
   const { write } = await directory();
   const tokenFile = await write("token", "one\n");
   const user = { "auth-provider": { name: "tokenFile", config: { tokenFile } } };
-  const { maps } = connect(await write("config", config({ server: server.url }, user)));
+  const { maps } = connect(await write("config", config(cluster, user)));
   await maps.list();
   await write("token", "two\n");
   valid = "two";
@@ -158,6 +163,12 @@ test.each([
   const { credentials, namespace, server } = loadClusterAccess({ file });
   expect(await credentials(false)).toMatchObject({ headers: { authorization } });
   expect({ namespace, server }).toEqual({ namespace: "default", server: "https://example.test" });
+});
+
+test("a server without TLS gets no credentials", async () => {
+  const { write } = await directory();
+  const file = await write("config", config({ server: "http://example.test" }, { token: "t", as: "somebody" }));
+  expect((await loadClusterAccess({ file }).credentials(false)).headers).toEqual({ "impersonate-user": "somebody" });
 });
 
 test("verification settings and impersonation are applied", async () => {

@@ -169,6 +169,9 @@ function clusterAccess(
 function credentialsOf(cluster: Entry, user: Entry): HttpTransportOptions["credentials"] {
   const { fields } = user;
   const impersonation = impersonationHeaders(fields);
+  // Like kubectl, send no credentials to a server without TLS, such as `kubectl proxy`.
+  if (!text(cluster.fields.server)?.startsWith("https:")) return async () => ({ headers: impersonation });
+
   const has = (...names: string[]) => names.some((name) => text(fields[name]) !== undefined);
   const hasCertificate = has("client-certificate", "client-certificate-data");
   if (hasCertificate && !has("client-key", "client-key-data")) {

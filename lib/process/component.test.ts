@@ -2,10 +2,11 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { createClient } from "#clients/client.ts";
 import { configMaps, leases } from "#kube/builtin.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
+import { makeCertificate } from "#kube/testing/certificates.ts";
 import { FaultyServer } from "#kube/testing/faulty-server.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { eventually } from "#system/testing/eventually.ts";
@@ -171,8 +172,10 @@ test("outside a Pod, a component uses --kubeconfig and --as, but not KUBECONFIG"
   await expect(runWith({ kubeconfig })).rejects.toThrow(
     `kruntimes scheduler: the kubeconfig ${kubeconfig} cannot be read`,
   );
+  const secure = await new FaultyServer(makeCertificate("server")).start();
+  onTestFinished(() => secure.stop());
   const content = {
-    clusters: [{ name: "c", cluster: { server: server.url } }],
+    clusters: [{ name: "c", cluster: { server: secure.url, "insecure-skip-tls-verify": true } }],
     users: [{ name: "u", user: { token: "admin" } }],
     contexts: [{ name: "x", context: { cluster: "c", user: "u" } }],
     "current-context": "x",
@@ -180,7 +183,7 @@ test("outside a Pod, a component uses --kubeconfig and --as, but not KUBECONFIG"
   await writeFile(kubeconfig, JSON.stringify(content));
   await expect(runWith({}, { KUBECONFIG: kubeconfig })).rejects.toThrow("outside a cluster, pass --kubeconfig");
   await runWith({ kubeconfig, as: "scheduler" });
-  expect(server.received.map(({ incoming }) => incoming.headers)).toMatchObject([
+  expect(secure.received.map(({ incoming }) => incoming.headers)).toMatchObject([
     { authorization: "Bearer admin", "impersonate-user": "scheduler" },
   ]);
 });
