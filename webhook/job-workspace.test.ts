@@ -1,8 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { compileCel } from "#apiserver/cel/compile.ts";
-import { dyn } from "#apiserver/cel/types.ts";
+import { evaluateCel } from "#apiserver/crd/cel.ts";
 import type { Review } from "./check.ts";
 import { isPlainJobWorkspace } from "./job-workspace.ts";
 
@@ -18,8 +17,7 @@ const conditions = webhooks.find(({ name }) => name === "objects.kruntimes.io")?
 
 function isSentByChart({ operation, kind, object, requester }: Review): boolean {
   const request = { operation, resource: { resource: `${kind.toLowerCase()}s` }, userInfo: requester };
-  const variables = { request: dyn, object: dyn, oldObject: dyn };
-  return conditions.every(({ expression }) => compileCel(expression, variables).run([request, object, { spec: {} }]));
+  return conditions.every(({ expression }) => evaluateCel(expression, { request, object, oldObject: { spec: {} } }));
 }
 
 test.each([

@@ -1,7 +1,5 @@
 /** Evaluates an admission policy the way an API server does. */
-import { compileCel } from "#apiserver/cel/compile.ts";
-import { CelError } from "#apiserver/cel/errors.ts";
-import { dyn } from "#apiserver/cel/types.ts";
+import { CelError, evaluateCel } from "#apiserver/crd/cel.ts";
 import { admissionPolicies } from "#machines/policies/index.ts";
 
 const controller = "system:serviceaccount:kruntimes:controller";
@@ -36,10 +34,9 @@ export function denials(name: string, write: Write): string[] {
     "authentication.kubernetes.io/pod-uid": [pod.uid],
   };
   const request = { operation, namespace, resource: { resource }, userInfo: { username, ...(extra && { extra }) } };
-  const names = { request: dyn, object: dyn, oldObject: dyn, variables: dyn };
   const evaluate = (expression: string, variables: object): unknown => {
     try {
-      return compileCel(expression, names).run([request, object, oldObject, variables]);
+      return evaluateCel(expression, { request, object, oldObject, variables });
     } catch (error) {
       if (error instanceof CelError) return undefined;
       throw error;

@@ -4,9 +4,7 @@ import { workflowActionPhases } from "#api/kinds/workflow-action.ts";
 import { annotations, workspaceFinalizer } from "#api/labels.ts";
 import { runPhases } from "#api/runs/phases.ts";
 import { workflowRunPhases } from "#api/workflows/phases.ts";
-import { compileCel } from "#apiserver/cel/compile.ts";
-import { CelError } from "#apiserver/cel/errors.ts";
-import { dyn } from "#apiserver/cel/types.ts";
+import { CelError, evaluateCel } from "#apiserver/crd/cel.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { writerTables } from "#machines/lib/transition-table.ts";
@@ -53,10 +51,9 @@ function review(name: string, { username, object, oldObject, pod, override = fal
     "authentication.kubernetes.io/pod-uid": [pod.uid],
   };
   const request = { userInfo: { username, ...(extra && { extra }) } };
-  const names = { request: dyn, object: dyn, oldObject: dyn, variables: dyn };
   const evaluate = (expression: string, variables: object): unknown => {
     try {
-      return compileCel(expression, names).run([request, object, oldObject, variables]);
+      return evaluateCel(expression, { request, object, oldObject, variables });
     } catch (error) {
       if (error instanceof CelError) return undefined;
       throw error;

@@ -6,10 +6,7 @@ import { workspacePhases } from "#api/kinds/persistent-workspace.ts";
 import { workflowActionPhases } from "#api/kinds/workflow-action.ts";
 import { runPhases } from "#api/runs/phases.ts";
 import { workflowRunPhases } from "#api/workflows/phases.ts";
-import { compileCel } from "#apiserver/cel/compile.ts";
-import { CelError } from "#apiserver/cel/errors.ts";
-import { type CelType, int, optionalOf, string } from "#apiserver/cel/types.ts";
-import { Optional } from "#apiserver/cel/values.ts";
+import { CelError, evaluateCel, optional } from "#apiserver/crd/cel.ts";
 import { describe, type StatechartModel } from "#machines/lib/describe.ts";
 import { step } from "#machines/lib/settle.ts";
 import { transitionRule } from "#machines/lib/transition-rules.ts";
@@ -19,15 +16,6 @@ import { modelled } from "./models.ts";
 import { drawnTransition, Replay } from "./replay.ts";
 import { coveringPaths } from "./walk.ts";
 
-const status: CelType = {
-  kind: "object",
-  name: "object",
-  fields: new Map([
-    ["phase", { type: string, property: "phase" }],
-    ["attempt", { type: int, property: "attempt" }],
-  ]),
-};
-
 interface Part {
   readonly phase: string;
   readonly attempt?: number;
@@ -35,10 +23,9 @@ interface Part {
 
 /** Evaluates a write as the API server does. A rule that cannot be evaluated rejects the write. */
 function evaluator(rule: string): (before: Part | undefined, after: Part) => boolean {
-  const program = compileCel(rule, { self: status, oldSelf: optionalOf(status) });
   return (before, after) => {
     try {
-      return program.run([after, new Optional(before)]) === true;
+      return evaluateCel(rule, { self: after, oldSelf: optional(before) }) === true;
     } catch (error) {
       if (error instanceof CelError) return false;
       throw error;

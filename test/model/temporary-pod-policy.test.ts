@@ -3,8 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { annotations } from "#api/labels.ts";
-import { compileCel } from "#apiserver/cel/compile.ts";
-import { dyn } from "#apiserver/cel/types.ts";
+import { evaluateCel } from "#apiserver/crd/cel.ts";
 
 // This rendering has `policies.enabled: false`, which must not remove the policy.
 const rendered = parseAllDocuments(readFileSync("test/e2e/golden/smallest.txt", "utf8")).map((one) => one.toJS());
@@ -13,9 +12,7 @@ const specOf = (kind: string) =>
 const policy = specOf("ValidatingAdmissionPolicy");
 
 function evaluate({ expression }: { expression: string }, request: object, object?: object, old?: object): unknown {
-  // The local API server has no dyn(), which only turns off type checks.
-  const untyped = expression.replaceAll("dyn(", "(");
-  return compileCel(untyped, { request: dyn, object: dyn, oldObject: dyn }).run([request, object, old]);
+  return evaluateCel(expression, { request, object, oldObject: old });
 }
 
 const runtime = (metadata: object = {}, spec: object = { replicas: 0 }) => ({

@@ -1,9 +1,9 @@
 import { errorMessage } from "#util/error-message.ts";
 import { jsonEqual } from "#util/json.ts";
-import { compileRegex } from "../cel/regex.ts";
 import { type FieldError, invalid, noField, notSupported, tooLong, tooMany, typeInvalid } from "../field-errors.ts";
 import { isObject } from "../json.ts";
 import { formats, integerFormats } from "./formats.ts";
+import { compileRegex } from "./regex.ts";
 import type { Check, SchemaNode } from "./schema-node.ts";
 import type { SchemaSource } from "./types.ts";
 import { validateNode } from "./validate.ts";

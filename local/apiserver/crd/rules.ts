@@ -1,8 +1,5 @@
-import { compileCel, type Program } from "../cel/compile.ts";
-import { CelCompileError, CelError } from "../cel/errors.ts";
-import { type CelType, optionalOf } from "../cel/types.ts";
-import { Optional } from "../cel/values.ts";
 import { duplicate, type FieldError, forbidden, invalid, noField, required } from "../field-errors.ts";
+import { CelError, evaluateCel, optional, unescapeFields } from "./cel.ts";
 import type { ValidationRule } from "./types.ts";
 
 /** One entry of `x-kubernetes-validations`, compiled. */
@@ -14,10 +11,11 @@ export interface Rule {
 
 interface RuleScope {
   readonly path: string;
-  readonly type: CelType;
   /** For messages: `object`, `string`, ... */
   readonly typeName: string;
   readonly correlatable: boolean;
+  /** Whether the node has `apiVersion`, `kind` and `metadata` without declaring them. */
+  readonly isResource: boolean;
   /** Whether a path of member names leads to a field below the node. */
   hasField(path: readonly string[]): boolean;
 }
@@ -43,12 +41,9 @@ function compileRule(rule: ValidationRule, scope: RuleScope): Rule {
 
   if (rule.message?.includes("\n")) throw new Error(`${path}.message: Invalid value: must not contain line breaks`);
 
-  const variables = {
-    self: scope.type,
-    oldSelf: rule.optionalOldSelf === true ? optionalOf(scope.type) : scope.type,
-  };
-  const program = compileAs(rule.rule, variables, "bool", `${path}.rule`);
-  const usesOldSelf = program.uses.has("oldSelf");
+  checkFields(rule.rule, `${path}.rule`, scope);
+  checkFields(rule.messageExpression ?? "", `${path}.messageExpression`, scope);
+  const usesOldSelf = /\boldSelf\b/.test(rule.rule);
   if (usesOldSelf && !scope.correlatable) {
     throw new Error(
       `${path}.rule: Invalid value: oldSelf cannot be used on the uncorrelatable portion of the schema (inside a list that is not x-kubernetes-list-type: map)`,
@@ -61,20 +56,16 @@ function compileRule(rule: ValidationRule, scope: RuleScope): Rule {
     );
   }
 
-  const message =
-    rule.messageExpression === undefined
-      ? undefined
-      : compileAs(rule.messageExpression, variables, "string", `${path}.messageExpression`);
   const suffix = rule.fieldPath === undefined ? "" : checkFieldPath(rule.fieldPath, `${path}.fieldPath`, scope);
   return {
     usesOldSelf,
     check(self, oldSelf, at) {
       if (usesOldSelf && oldSelf === undefined && rule.optionalOldSelf !== true) return undefined;
 
-      const values = [self, rule.optionalOldSelf === true ? new Optional(oldSelf) : oldSelf];
+      const variables = { self, oldSelf: rule.optionalOldSelf === true ? optional(oldSelf) : oldSelf };
       const node = at === "" ? noField : at;
       try {
-        if (program.run(values) === true) return undefined;
+        if (evaluateCel(rule.rule, variables) === true) return undefined;
       } catch (error) {
         if (!(error instanceof CelError)) throw error;
         return invalid(node, scope.typeName, `${error.message} evaluating rule: ${ruleText(rule)}`);
@@ -82,31 +73,18 @@ function compileRule(rule: ValidationRule, scope: RuleScope): Rule {
 
       const field = suffix === "" ? node : `${at}${suffix}`.replace(/^\./, "");
       // The real server passes the unwrapped old value to messages, so they cannot use it as an optional.
-      return failureOf(rule, field, scope.typeName, messageOf(rule, message, [self, oldSelf]));
+      return failureOf(rule, field, scope.typeName, messageOf(rule, { self, oldSelf }));
     },
   };
 }
 
-function compileAs(
-  source: string,
-  variables: Readonly<Record<string, CelType>>,
-  kind: "bool" | "string",
-  path: string,
-): Program {
-  let program: Program;
-  try {
-    program = compileCel(source, variables);
-  } catch (error) {
-    if (error instanceof CelCompileError)
-      throw new Error(`${path}: compilation failed: ${error.message}`, { cause: error });
-    throw error;
+/** The library checks no types, and a misspelled field in `has()` would silently be absent. */
+function checkFields(source: string, path: string, scope: RuleScope): void {
+  for (const [, fields = ""] of unescapeFields(source).matchAll(/\b(?:self|oldSelf)((?:\.\w+\b(?!\())+)/g)) {
+    const isImplicit = scope.isResource && /^\.(apiVersion|kind|metadata)\b/.test(fields);
+    if (!isImplicit && !scope.hasField(fields.slice(1).split(".")))
+      throw new Error(`${path}: compilation failed: undefined field '${fields.slice(1)}'`);
   }
-
-  if (program.type.kind !== kind && program.type.kind !== "dyn") {
-    throw new Error(`${path}: Invalid value: must evaluate to a ${kind}`);
-  }
-
-  return program;
 }
 
 function checkFieldPath(text: string, path: string, scope: RuleScope): string {
@@ -131,9 +109,9 @@ const ruleText = (rule: ValidationRule): string => (rule.message ?? rule.rule).t
 /**
  * Returns the result of the message expression if it is usable. Falls back to the message, and then to the rule itself.
  */
-function messageOf(rule: ValidationRule, expression: Program | undefined, values: readonly unknown[]): string {
+function messageOf(rule: ValidationRule, variables: Readonly<Record<string, unknown>>): string {
   try {
-    const text = expression?.run(values);
+    const text = rule.messageExpression === undefined ? undefined : evaluateCel(rule.messageExpression, variables);
     if (typeof text === "string" && text.trim() !== "" && !text.includes("\n")) return text;
   } catch (error) {
     if (!(error instanceof CelError)) throw error;

@@ -1,6 +1,5 @@
 import { copyJson, deepFreeze } from "#util/json-edit.ts";
 import { describeAll, type FieldError } from "../field-errors.ts";
-import { celTypeOf } from "./cel-type.ts";
 import { compileChecks } from "./checks.ts";
 import { applyDefaults } from "./default.ts";
 import { prune } from "./prune.ts";
@@ -96,10 +95,10 @@ function compileNode(source: SchemaSource, location: SchemaLocation): SchemaNode
 
   const rules = compileRules(source["x-kubernetes-validations"] ?? [], {
     path,
-    type: celTypeOf(source, location.root),
     typeName: typeOf(source),
     correlatable: location.correlatable,
     hasField: (names) => leadsToField(source, names),
+    isResource: location.root || source["x-kubernetes-embedded-resource"] === true,
   });
   const children = [
     ...properties.values(),

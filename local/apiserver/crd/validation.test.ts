@@ -312,7 +312,7 @@ const rejected: Record<string, Case> = {
       { "x-kubernetes-validations": [{ rule: "self.a == 'x'", message: "a must be x" }] },
     ),
     spec: {},
-    message: 'spec: Invalid value: "object": no such key: a evaluating rule: a must be x',
+    message: 'spec: Invalid value: "object": field not found: a evaluating rule: a must be x',
   },
   "a rule in a list": {
     schema: object({
