@@ -64,6 +64,8 @@ async function buildProgram(main: string, directory: string): Promise<OutputChun
     minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
     entryFileNames: "[name].cjs",
     chunkFileNames: "[name]-[hash].cjs",
+    // The agent loads all add-ons when it starts, and one chunk loads faster than a dozen.
+    codeSplitting: { groups: [{ name: "add-ons", test: /\/add-ons\/[^/]+\/agent\.ts$/ }] },
   });
   const chunks = output.filter((one) => one.type === "chunk");
   await writeBytecode(directory, chunks);
