@@ -5,10 +5,9 @@
 
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { leases } from "#kube/builtin.ts";
+import { type Lease, leases } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
-import { isAlreadyExists, isConflict } from "#kube/transport.ts";
 import { type Clock, type Logger, sleep } from "#system/ports.ts";
 import type { AgentPod } from "./port.ts";
 
@@ -45,10 +44,7 @@ export async function keepPublished(
       const entry = await read();
       if (entry === undefined) return;
 
-      await publish(client, pod, entry).catch((error: unknown) =>
-        // The agent was publishing another entry at the same time.
-        isConflict(error) || isAlreadyExists(error) ? publish(client, pod, entry) : Promise.reject(error),
-      );
+      await publish(client, pod, entry);
     } catch (error) {
       logger.warn("could not publish the agent's address or confinement in the Pod's Lease; retrying", { error });
       waitMs = retryMs;
@@ -68,22 +64,64 @@ export const keepEndpointPublished = (
 export const publishEndpoint = (client: Client, pod: AgentPod, value: RunEndpoint): Promise<void> =>
   publish(client, pod, { annotation: annotations.endpoint, value });
 
-export async function publish(client: Client, { namespace, name, uid }: AgentPod, entry: LeaseEntry): Promise<void> {
-  const api = client.of(leases);
-  const known = await ignoreNotFound(api.get({ namespace, name }));
-  const published = JSON.stringify(entry.value);
-  const ownAnnotations = known?.spec?.holderIdentity === uid ? known.metadata.annotations : undefined;
-  if (ownAnnotations?.[entry.annotation] === published) return;
+/** One read of a Lease, and the write that follows it. */
+interface LeaseUpdate {
+  /** Undefined after the read, when it is too late to add an entry. */
+  entries: LeaseEntry[] | undefined;
+  done: Promise<void>;
+}
 
+/** The latest unfinished update of each client, by the UID of the Pod. */
+const updates = new WeakMap<Client, Map<string, LeaseUpdate>>();
+
+/**
+ * Stores an entry, unless the Lease already has it. A new agent publishes several entries at almost the same time, and
+ * separate writes would conflict. Updates therefore take turns, and the entries that are waiting share one write.
+ */
+export function publish(client: Client, pod: AgentPod, entry: LeaseEntry): Promise<void> {
+  const byPod = updates.get(client) ?? new Map<string, LeaseUpdate>();
+  const previous = byPod.get(pod.uid);
+  if (previous?.entries !== undefined) {
+    previous.entries.push(entry);
+    return previous.done;
+  }
+
+  const entries = [entry];
+  const update: LeaseUpdate = {
+    entries,
+    done: Promise.allSettled([previous?.done])
+      .then(() => ignoreNotFound(client.of(leases).get(pod)))
+      .finally(() => {
+        update.entries = undefined;
+      })
+      .then((known) => write(client, pod, known, entries))
+      .finally(() => byPod.get(pod.uid) === update && byPod.delete(pod.uid)),
+  };
+  updates.set(client, byPod.set(pod.uid, update));
+  return update.done;
+}
+
+async function write(
+  client: Client,
+  { namespace, name, uid }: AgentPod,
+  known: Lease | undefined,
+  entries: readonly LeaseEntry[],
+): Promise<void> {
+  const published = Object.fromEntries(entries.map(({ annotation, value }) => [annotation, JSON.stringify(value)]));
+  const ownAnnotations = known?.spec?.holderIdentity === uid ? known.metadata.annotations : undefined;
+  if (Object.entries(published).every(([key, value]) => ownAnnotations?.[key] === value)) return;
+
+  const ownLabels = Object.fromEntries(entries.flatMap((entry) => Object.entries(entry.labels ?? {})));
   const metadata = {
     ...known?.metadata,
     namespace,
     name,
-    labels: { ...known?.metadata.labels, ...entry.labels, [labels.excludeFromBackup]: "true" },
-    annotations: { ...ownAnnotations, [entry.annotation]: published },
+    labels: { ...known?.metadata.labels, ...ownLabels, [labels.excludeFromBackup]: "true" },
+    annotations: { ...ownAnnotations, ...published },
     ownerReferences: [{ apiVersion: "v1", kind: "Pod", name, uid }],
   };
   const lease = { metadata, spec: { holderIdentity: uid } };
+  const api = client.of(leases);
   await (known === undefined ? api.create(lease) : api.update(lease));
 }
 

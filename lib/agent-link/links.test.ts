@@ -20,7 +20,7 @@ import { systemClock as clock, systemRandom as random } from "#system/adapters.t
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
-import { keepEndpointPublished, publishEndpoint, publishedEndpoint } from "./agent-lease.ts";
+import { keepEndpointPublished, publish, publishEndpoint, publishedEndpoint } from "./agent-lease.ts";
 import { callerKeys, publishKey } from "./caller-keys.ts";
 import { getOver } from "./http-over.ts";
 import { tlsLink } from "./links.ts";
@@ -57,6 +57,13 @@ afterEach(() => {
 
 const linkOf = (caller: CallerName) =>
   tlsLink({ client, clock, random, logger, installation, caller, replica: "r", port, signal: shutdown.signal });
+
+/** The garbage collector deletes the Lease of a Pod that does not exist. */
+async function createPod() {
+  const spec = { containers: [{ name: "runtime", image: "a" }] };
+  const { metadata } = await client.of(pods).create({ metadata: { namespace: "default", name: "p" }, spec });
+  return { ...pod, uid: metadata.uid };
+}
 
 async function codeOf(connection: Duplex, path: string): Promise<number> {
   const { code, body } = await getOver(connection, path, {});
@@ -100,11 +107,7 @@ test("the IP of the Pod is used instead of the host in its endpoint", async () =
 });
 
 test("an agent restores its Lease after somebody deletes it, and does not rewrite an intact one", async () => {
-  const spec = { containers: [{ name: "runtime", image: "a" }] };
-  const { metadata: podMetadata } = await client
-    .of(pods)
-    .create({ metadata: { namespace: "default", name: "p" }, spec });
-  const self = { ...pod, uid: podMetadata.uid };
+  const self = await createPod();
   const virtual = new VirtualClock();
   void keepEndpointPublished({ client, clock: virtual, logger }, self, agent.endpoint, shutdown.signal);
   const afterCheck = async () => {
@@ -119,6 +122,58 @@ test("an agent restores its Lease after somebody deletes it, and does not rewrit
   const labelled = await client.of(leases).patch(pod, { metadata: { annotations: { note: "kept" } } });
   await publishEndpoint(client, self, agent.endpoint);
   expect(await client.of(leases).get(pod)).toEqual(labelled);
+});
+
+/** Returns a client that records its methods, and calls `before` with each one. */
+function observedClient(before: (method: string) => void) {
+  const methods: string[] = [];
+  const { transport } = client;
+  const observed = createClient({
+    ...transport,
+    async request(request) {
+      methods.push(request.method);
+      before(request.method);
+      return transport.request(request);
+    },
+  });
+  return { observed, methods };
+}
+
+test("entries that are published together share one write, and later entries wait for it", async () => {
+  const self = await createPod();
+  const later: Promise<void>[] = [];
+  const { observed, methods } = observedClient((method) => {
+    if (method === "POST") later.push(publishEntry("c"), publishEntry("d"));
+  });
+  const publishEntry = (name: string) =>
+    publish(observed, self, { annotation: name, value: 1, labels: { [name]: "x" } });
+
+  await Promise.all([publishEntry("a"), publishEntry("b")]);
+  await Promise.all(later);
+
+  expect(methods).toEqual(["GET", "POST", "GET", "PUT"]);
+  expect((await client.of(leases).get(pod)).metadata).toMatchObject({
+    annotations: { a: "1", b: "1", c: "1", d: "1" },
+    labels: { a: "x", b: "x", c: "x", d: "x" },
+  });
+});
+
+test("a failed write fails all of its entries, but not the entry that was waiting", async () => {
+  const self = await createPod();
+  const later: Promise<void>[] = [];
+  const { observed } = observedClient((method) => {
+    if (method !== "POST" || later.length > 0) return;
+
+    later.push(publishEntry("c"));
+    throw new Error("unavailable");
+  });
+  const publishEntry = (annotation: string) => publish(observed, self, { annotation, value: 1 });
+
+  const results = await Promise.allSettled([publishEntry("a"), publishEntry("b")]);
+  await Promise.all(later);
+
+  expect(results.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+  expect((await client.of(leases).get(pod)).metadata.annotations).toEqual({ c: "1" });
 });
 
 test("a key with an expiry that no replica would write is rejected, and the next replica removes it", async () => {
