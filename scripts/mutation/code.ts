@@ -13,7 +13,7 @@ const areas = {
     "runtime/**/*.test.ts",
     "test/integration/{agent*,artifact-sweep,out-of-memory,storage-faults,workspace-use}.test.ts",
   ],
-  workflows: ["workflows/**/*.test.ts", "cli/manifests/*.test.ts"],
+  workflows: ["workflows/**/*.test.ts", "controllers/workflow-run/actions/*.test.ts", "cli/manifests/*.test.ts"],
   webhook: ["webhook/**/*.test.ts"],
   "extension-api": ["extension-api/**/*.test.ts"],
   sdk: ["{sdk/typescript,cli}/**/*.test.ts", "test/integration/library.test.ts"],

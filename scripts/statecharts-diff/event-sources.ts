@@ -52,7 +52,8 @@ export function eventSources(
 ): Record<string, EventSource[]> {
   const tables = observerTables(tree, statechart);
   const drivers = driversOf(tree, statechart);
-  const components = drivers.filter((file) => !file.startsWith("machines/")).map((file) => folderOf(file, 2));
+  const senders = drivers.filter((file) => !file.startsWith("machines/"));
+  const components = senders.map((file) => folderOf(file, 2));
   const neighbors = [...tree.files.keys()].filter((file) => components.some((folder) => file.startsWith(folder)));
   const imported = [...tree.withImports(drivers)];
   const candidates = [
@@ -79,7 +80,11 @@ export function eventSources(
     });
     // Statecharts share event names, so the search stops at the nearest files that have the name.
     for (const files of candidates) if (found.length === 0) found = files.flatMap((file) => senderIn(file, event));
-    return found;
+    if (found.length > 0) return found;
+
+    // Another folder can send the event through a function that a driver exports.
+    const usesDriver = ({ file }: EventSource) => [...tree.withImports([file])].some((each) => senders.includes(each));
+    return [...tree.files.keys()].flatMap((file) => senderIn(file, event)).filter(usesDriver);
   };
 
   return Object.fromEntries([...new Set(events)].map((event) => [event, sourcesOf(event)]));
