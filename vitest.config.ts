@@ -2,7 +2,7 @@
 import { defaultExclude, defineConfig, type TestUserConfig } from "vitest/config";
 
 const sources =
-  "{util,system,api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,add-ons,sdk/typescript,console,local,cli,scripts}";
+  "{util,system,api,machines,kube,clients,lib,workflows,controllers,runtime,webhook,extension-api,gateway,add-ons,sdk/typescript,console,local,cli,scripts}";
 
 const programs = "test/setup/programs.ts";
 const compileCache = "test/setup/compile-cache.ts";

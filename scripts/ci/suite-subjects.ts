@@ -25,7 +25,7 @@ const clusterSuite = (name: string, ...subject: string[]): Record<string, Suite>
 });
 
 /** The code that keeps a component working when the API server or another component fails. */
-const recovery = ["{kube,system,lib/process}/**", "controllers/{informers,main,stale-cache}.ts"];
+const recovery = ["{kube,clients,system,lib/process}/**", "controllers/{informers,main,stale-cache}.ts"];
 
 /** The code that decides what happens to the work of a Pod that is deleted. */
 const draining = [
@@ -46,7 +46,7 @@ const savedWorkspaces = [
 const agentProtocol = [
   "{api,runtime,lib/agent-link,lib/serving,extension-api,workflows/github/runner,workflows/step-runner}/**",
   "controllers/{scheduler,run-recovery,workflow-run}/**",
-  "{workflows/actions,lib/clients}/**",
+  "{workflows/actions,clients}/**",
 ];
 
 export const suites: Readonly<Record<string, Suite>> = {
@@ -61,7 +61,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   fuzz: {
     tests: ["scripts/fuzz.ts", "test/fuzz/**"],
     subject: [
-      "{api,extension-api,gateway,kube,lib,local,runtime,system,util,webhook,workflows}/**",
+      "{api,extension-api,gateway,kube,clients,lib,local,runtime,system,util,webhook,workflows}/**",
       "cli/manifests/**",
     ],
   },
@@ -77,7 +77,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   local: {
     tests: [compiledPrograms, "test/extended/local/**", "test/clients/**"],
     subject: [
-      "{api,cli,console,controllers,examples,extension-api,gateway,kube,lib,local,runtime,sdk,system,util}/**",
+      "{api,cli,console,controllers,examples,extension-api,gateway,kube,clients,lib,local,runtime,sdk,system,util}/**",
       "{machines,webhook,workflows}/**",
       "docs/{concepts,getting-started,operations,reference,tasks}/**",
       "README.md",
@@ -171,5 +171,5 @@ export const suites: Readonly<Record<string, Suite>> = {
     "controllers/{retention,workflow-schedule}/**",
     "test/support/month/**",
   ),
-  ...clusterSuite("soak", "{kube,lib/agent-link,system,controllers/scheduler}/**"),
+  ...clusterSuite("soak", "{kube,clients,lib/agent-link,system,controllers/scheduler}/**"),
 };
