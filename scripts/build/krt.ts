@@ -79,7 +79,7 @@ export function connectionPoolOnly(): Plugin {
     export { default as buildConnector } from "./lib/core/connect.js";
     export { default as Pool } from "./lib/dispatcher/pool.js";
     Dispatcher.prototype.request = request;`;
-  const isClient = (file = "") => ["kube/", "clients/", "sdk/"].some((folder) => file.startsWith(join(root, folder)));
+  const isClient = (file = "") => ["kube/", "sdk/"].some((folder) => file.startsWith(join(root, folder)));
   return {
     name: "connection-pool-only",
     resolveId: { filter: { id: /^undici$/ }, handler: (_, importer) => (isClient(importer) ? id : undefined) },
