@@ -320,3 +320,10 @@ describe("a script that is only a comment", () => {
     expect(errorsOf(withStep({ run }))).toEqual([]);
   });
 });
+
+test("a script that a later release has found to be unsafe does not invalidate a run that has started", () => {
+  const job = { steps: [{ shell: "bash", run: "date >& ${{ run.name }}" }] };
+
+  expect(compileWorkflow(specOf(job), { path: "spec" })).toMatchObject({ ok: false });
+  expect(compileWorkflow(specOf(job), { path: "spec", rulesVersion: 1 })).toMatchObject({ ok: true });
+});

@@ -67,8 +67,9 @@ function compileRun({ run: text = "", shell }: StepSpec, context: StepCompileCon
 
   const { template, errors: problems } = compileTemplate(text, scopes.rest, path, "anywhere");
   errors.push(...problems);
-  if (problems.length === 0 && language !== undefined) {
-    const script = compileScript(template, language, path, { pipefail: !hasFirstRules(context) || shell === "bash" });
+  // A run that 0.6.0 has started must still compile. An unsafe step of such a run fails when its Run is built.
+  if (problems.length === 0 && language !== undefined && !hasFirstRules(context)) {
+    const script = compileScript(template, language, path, { pipefail: true });
     if (!script.ok) errors.push(...script.errors);
   }
 
