@@ -129,7 +129,7 @@ export class ServiceMode implements RunMode {
     }
 
     const end = await this.host?.ended;
-    if (end?.kind === "expired") return control.send({ type: "TIMEOUT", message: end.message });
+    if (end?.kind === "expired") return control.send({ type: "TIMEOUT", message: end.message, isExpiry: true });
     if (end?.kind === "saved") return control.send({ type: "SAVED", snapshot: end.snapshot, isMove: end.isMove });
 
     // Background processes must exit before artifacts are collected and the slot is reused.
