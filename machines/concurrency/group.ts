@@ -29,11 +29,24 @@ export interface GroupFacts extends PreviousWork {
   readonly newer: readonly GroupMember[];
   /** This member, unless it has left the group in the meantime. */
   readonly own?: GroupMember | undefined;
-  /**
-   * The members that wait for each other, and the group that each waits for. Set only for the newest, which is listed
-   * first.
-   */
-  readonly cycle?: readonly { readonly name: string; readonly group: string }[] | undefined;
+  /** The members that wait for each other, beginning with this member. */
+  readonly cycle?: readonly CycleMember[] | undefined;
+}
+
+export interface CycleMember extends Pick<GroupMember, "name" | "isTrial"> {
+  /** The group that the member waits for. */
+  readonly group: string;
+  /** The number of members of the cycle that joined their groups earlier. */
+  readonly joinOrder: number;
+}
+
+/** A trial counts as newer than any other member, so that it is the member to cancel. */
+export const trialsLast = (a: Pick<GroupMember, "isTrial">, b: Pick<GroupMember, "isTrial">): number =>
+  Number(a.isTrial === true) - Number(b.isTrial === true);
+
+export function isNewestInCycle({ cycle = [] }: GroupFacts): boolean {
+  const [own, ...others] = cycle;
+  return own !== undefined && others.every((other) => (trialsLast(own, other) || own.joinOrder - other.joinOrder) > 0);
 }
 
 /**

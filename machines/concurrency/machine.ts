@@ -8,6 +8,7 @@ import { write } from "../lib/write.ts";
 import {
   type GroupFacts,
   type GroupMember,
+  isNewestInCycle,
   leftoverIn,
   limiterIn,
   memberAhead,
@@ -108,8 +109,8 @@ export const concurrencyMachine = setup({
     /** A newer member replaces this member, or an enclosing job or run turns out to be in the same group. */
     replacedOrDeadlocked: ({ context }, group: GroupFacts) =>
       isReplaced(group) || isDeadlocked(context.status, group.enclosingGroups),
-    /** Several members wait for each other's groups, and this member joined last. */
-    isNewestInCycle: (_, { cycle }: GroupFacts) => cycle !== undefined,
+    /** Several members wait for each other's groups, and this member joined last. Trials count as joining last. */
+    isNewestInCycle: (_, group: GroupFacts) => isNewestInCycle(group),
     /** The work of a previous member may still be executing, and the status does not name that work yet. */
     previousWorkIsUnreported: ({ context }, group: GroupFacts) =>
       awaitsPreviousWork(group) && isNewWait(context.status, group),

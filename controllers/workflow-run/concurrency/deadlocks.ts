@@ -3,7 +3,7 @@
  * part of such a cycle, because a job gets them before it joins its group.
  */
 import { isTrial } from "#api/workflows/trials.ts";
-import { lowestLimit } from "#machines/concurrency/group.ts";
+import { lowestLimit, trialsLast } from "#machines/concurrency/group.ts";
 import { byAge, idOf, type Member } from "./members.ts";
 
 export interface Waiter extends Member {
@@ -21,27 +21,37 @@ export interface DeadlockDeps {
 }
 
 /**
- * Returns each cycle by the ID of its newest member, which is the member to cancel. The cycle starts with that member.
- * Each member waits for a group that the next member blocks.
+ * Returns the cycles. Each cycle starts with its newest member, and each member waits for a group that the next member
+ * blocks. The statechart cancels the newest member, so that member is not part of any other cycle.
  */
-export function findDeadlocks(waiters: readonly Waiter[], deps: DeadlockDeps): Map<string, Waiter[]> {
-  const cycles = new Map<string, Waiter[]>();
+export function findDeadlocks(waiters: readonly Waiter[], deps: DeadlockDeps): Waiter[][] {
+  const cycles: Waiter[][] = [];
   const blocked = new Set(waiters.flatMap(({ blocks }) => blocks));
   /** The older waiters that are not cancelled. */
   const older: Waiter[] = [];
-  for (const waiter of waiters.filter(({ group }) => blocked.has(group)).sort(trialsLast)) {
+  for (const waiter of waiters.filter(({ group }) => blocked.has(group)).sort(byCancelOrder)) {
     // The exact check is expensive, and there is rarely a cycle.
     const stuck = cycleOf(waiter, older) ? stuckAmong([...older, waiter].filter(deps.keepsWaiting), deps) : [];
     const cycle = stuck.includes(waiter) ? cycleOf(waiter, stuck) : undefined;
     if (cycle === undefined) older.push(waiter);
-    else cycles.set(idOf(waiter), cycle);
+    else cycles.push(cycle);
   }
 
   return cycles;
 }
 
-/** A trial counts as newer than any other member, so that it is the member to cancel. */
-const trialsLast = (a: Member, b: Member) => Number(isTrial(a.run)) - Number(isTrial(b.run)) || byAge(a, b);
+/** Returns a cycle that contains a member, beginning with that member. */
+export function cycleFrom(own: Member, cycles: readonly Waiter[][]): Waiter[] | undefined {
+  for (const cycle of cycles) {
+    const index = cycle.findIndex((member) => idOf(member) === idOf(own));
+    if (index >= 0) return [...cycle.slice(index), ...cycle.slice(0, index)];
+  }
+
+  return undefined;
+}
+
+const byCancelOrder = (a: Member, b: Member) =>
+  trialsLast({ isTrial: isTrial(a.run) }, { isTrial: isTrial(b.run) }) || byAge(a, b);
 
 function cycleOf(start: Waiter, waiters: readonly Waiter[]): Waiter[] | undefined {
   const visited = new Set<string>();

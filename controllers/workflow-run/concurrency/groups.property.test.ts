@@ -4,13 +4,14 @@ import { expect, test } from "vitest";
 import type { ConcurrencyStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
+import { isNewestInCycle } from "#machines/concurrency/group.ts";
 import { slotMessage } from "#machines/concurrency/machine.ts";
 import { Caches, named, ownedBy } from "#test/support/caches.ts";
 import { forAll, oneOf, rarely, type ValueOf } from "#test/support/for-all.ts";
 import { timestamp } from "#util/time.ts";
 import { watchGroups } from "./groups.ts";
 import { byAge, membersOf } from "./members.ts";
-import { memberFacts } from "./observe-group.ts";
+import { groupFacts, memberFacts } from "./observe-group.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 const at = (seconds: number) => timestamp(start + seconds * 1000);
@@ -138,7 +139,7 @@ test("the newest member of each deadlock is cancelled, unless a slot will become
       if (waitsForItself(waiter, stuck)) victims.push(waiter);
     }
 
-    const cycles = objects.map((run) => groupsOf(run).find(({ cycle }) => cycle !== undefined)?.cycle);
+    const cycles = objects.map((run) => groupsOf(run).map(groupFacts).find(isNewestInCycle)?.cycle);
     expect(cycles.map((cycle) => cycle && [cycle[0]?.group, cycle.at(-1)?.group])).toEqual(
       contestants.map((each) => (victims.includes(each) ? [each.wants, each.holds] : undefined)),
     );

@@ -20,7 +20,7 @@ import { jsonEqual } from "#util/json.ts";
 import { isNeededBy } from "#workflows/runs/calls.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { createFamily } from "../run/family.ts";
-import { findDeadlocks, type Waiter } from "./deadlocks.ts";
+import { cycleFrom, findDeadlocks, type Waiter } from "./deadlocks.ts";
 import { watchLeftovers } from "./leftovers.ts";
 import { byAge, groupKeyOf, groupsAround, idOf, type Member, memberAbove, memberAround, membersOf } from "./members.ts";
 import { groupFacts, groupObservers, memberFacts, type ObservedGroup } from "./observe-group.ts";
@@ -68,7 +68,7 @@ export function watchGroups(
     }
 
     // The member to cancel can be in another group than the member that has closed the cycle.
-    for (const [newest] of deadlocksAround(run).values()) if (newest !== undefined) wake(newest.run);
+    for (const [newest] of deadlocksAround(run)) if (newest !== undefined) wake(newest.run);
   });
 
   function wakeMembers(key: string): void {
@@ -116,7 +116,7 @@ export function watchGroups(
   }
 
   /** Returns the deadlocks in the run's namespace. */
-  function deadlocksAround(run: WorkflowRun): Map<string, Waiter[]> {
+  function deadlocksAround(run: WorkflowRun): Waiter[][] {
     const waiters = cache
       .byIndex("waitsForGroup", run.metadata.namespace ?? "")
       .flatMap(membersOf)
@@ -173,9 +173,9 @@ export function watchGroups(
 
   return (run, time) => {
     const members = membersOf(run);
-    const cycles = members.some(({ phase }) => phase === "Pending") ? deadlocksAround(run) : undefined;
+    const cycles = members.some(({ phase }) => phase === "Pending") ? deadlocksAround(run) : [];
     const queues = memoize(reserve);
-    return members.flatMap((own) => observeGroup(own, queues(groupKeyOf(own)), cycles?.get(idOf(own)), time) ?? []);
+    return members.flatMap((own) => observeGroup(own, queues(groupKeyOf(own)), cycleFrom(own, cycles), time) ?? []);
   };
 }
 

@@ -12,7 +12,7 @@ export interface ObservedGroup {
   /** The groups of the jobs and runs that enclose this member. */
   readonly enclosingGroups: readonly string[];
   readonly previousWork?: PreviousWork;
-  /** The members that wait for each other, if this member is the newest of them. */
+  /** The members that wait for each other, beginning with this member. */
   readonly cycle?: readonly Member[] | undefined;
 }
 
@@ -40,7 +40,12 @@ export function groupFacts({ own, members, enclosingGroups, previousWork, cycle 
     own: cached && memberFacts(cached),
     newer: others.filter((member) => byAge(own, member) < 0).map(memberFacts),
     ...previousWork,
-    cycle: cycle?.map((member) => ({ name: nameOf(member), group: member.group })),
+    cycle: cycle?.map((member) => ({
+      name: nameOf(member),
+      group: member.group,
+      joinOrder: cycle.filter((other) => byAge(other, member) < 0).length,
+      ...(isTrial(member.run) && { isTrial: true }),
+    })),
   };
 }
 

@@ -69,7 +69,9 @@ function outcome(before: Status, sent: Move["event"]): [phase: string, message?:
   }
 
   if (hasStarted) return ["InProgress"];
-  if (event.cycle) {
+  const trials = event.cycle?.filter(({ isTrial }) => isTrial);
+  const victim = (trials?.length ? trials : event.cycle)?.toSorted((a, b) => a.joinOrder - b.joinOrder).at(-1);
+  if (event.cycle && victim === event.cycle[0]) {
     const waits = [
       ...event.cycle.map((one) => `${one.name} waits for concurrency group "${one.group}"`),
       `${event.cycle[0]?.name} waits`,

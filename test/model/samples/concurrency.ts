@@ -21,10 +21,16 @@ export const afterDeletion = { ...alone, sinceRunDeletedMs: 9999 };
 export const inCycle = {
   ...behind,
   cycle: [
-    { name: "own", group: "group" },
-    { name: "b", group: "other" },
+    { name: "own", group: "group", joinOrder: 1 },
+    { name: "b", group: "other", joinOrder: 0 },
   ],
 } as const;
+
+/** Each member has a number in the order of joining, and a flag for a trial. The first member is the observer. */
+const cycleOf = (...members: (readonly [number, boolean])[]) => ({
+  ...behind,
+  cycle: members.map(([joinOrder, isTrial], n) => ({ name: `m${n}`, group: `g${n}`, joinOrder, isTrial })),
+});
 
 const limited = { ...alone, own: pending("own", { limit: 2 }), older: [{ ...holder, limit: 3 }] };
 
@@ -34,6 +40,10 @@ const samples: Samples<ConcurrencyEvent> = {
     alone,
     behind,
     inCycle,
+    cycleOf([1, false], [0, false], [2, false]),
+    cycleOf([0, true], [1, false]),
+    cycleOf([1, false], [0, true]),
+    cycleOf([0, true], [1, true]),
     afterDeletion,
     { ...inCycle, newer: [pending("b")] },
     { ...alone, sinceRunDeletedMs: 10_000, gracePeriodMs: 2000 },

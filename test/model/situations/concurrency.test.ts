@@ -151,8 +151,20 @@ testObservers("concurrency", {
         own: pending(jobOfOwn),
         enclosingGroups: ["other"],
         cycle: [
-          { name: jobOfOwn, group: "group" },
-          { name: "job deploy of WorkflowRun a", group: "other" },
+          { name: jobOfOwn, group: "group", joinOrder: 1 },
+          { name: "job deploy of WorkflowRun a", group: "other", joinOrder: 0 },
+        ],
+      },
+    ),
+    "a newer member closes a cycle": await after(
+      [joins("own", { ...holds, group: "other" }, { job }), joins("b", holds, { job, group: "other" })],
+      {
+        own: pending(jobOfOwn),
+        newer: [member("b", holds)],
+        enclosingGroups: ["other"],
+        cycle: [
+          { name: jobOfOwn, group: "group", joinOrder: 0 },
+          { name: "job deploy of WorkflowRun b", group: "other", joinOrder: 1 },
         ],
       },
     ),
