@@ -2,14 +2,32 @@
 
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { sourceJobId } from "#api/sources/git.ts";
+import { notSucceeded } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
 import { facts } from "../work/start.ts";
 import { interruptJobs } from "./interrupt.ts";
 import { fail, setJobs, type WorkflowRunFields } from "./status.ts";
 
+type RunAttempt = Pick<ReuseStatus, "uid" | "attempt">;
+
+interface Mismatch {
+  /** The attempt of the earlier run that this run recorded when it started. */
+  readonly recorded?: RunAttempt | undefined;
+  /** The current attempt of the earlier run. Absent if that run is neither in the cluster nor in the archive. */
+  readonly found?: RunAttempt | undefined;
+  readonly message: string;
+}
+
 export interface ReuseFacts {
-  /** Why the earlier run cannot be reused. */
-  readonly problem?: string;
+  /** Present if this run and the earlier run do not belong together. */
+  readonly mismatch?: Mismatch;
+  /** The job that fetches the Git source, if it has ended and the run still has no source. */
+  readonly endedFetch?: JobStatus;
+  /** Why the rules for reuse reject the request. */
+  readonly rejection?: string;
+  /** Describes an adopted artifact that has expired or was deleted. */
+  readonly artifactLoss?: string;
   /** The plan, and the jobs after they have adopted their results. Absent once the plan is stored. */
   readonly plan?: { readonly reuse: ReuseStatus; readonly jobs: Record<string, JobStatus> };
   readonly now: number;
@@ -20,9 +38,23 @@ interface GuardArguments {
   readonly event: { readonly type: string } & Pick<ReuseFacts, "plan">;
 }
 
+export const wasRetried = ({ recorded, found }: Omit<Mismatch, "message">): boolean =>
+  recorded !== undefined && found !== undefined && (recorded.uid !== found.uid || recorded.attempt !== found.attempt);
+
 export const reuseGuards = {
-  /** The earlier run is missing, was retried or has lost an artifact, or the plan contradicts the request. */
-  reuseHasProblem: (_: unknown, { problem }: ReuseFacts) => problem !== undefined,
+  /** The earlier run exists neither in the cluster nor in the archive. */
+  earlierRunIsMissing: (_: unknown, { mismatch }: ReuseFacts) => mismatch !== undefined && mismatch.found === undefined,
+  /** The earlier run has another UID or attempt than when this run started. */
+  earlierRunWasRetried: (_: unknown, { mismatch }: ReuseFacts) => mismatch !== undefined && wasRetried(mismatch),
+  /** The earlier run exists and was not retried, but fails a check that also applies at the start. */
+  earlierRunIsIneligible: (_: unknown, { mismatch }: ReuseFacts) =>
+    mismatch?.found !== undefined && !wasRetried(mismatch),
+  /** The job that fetches the Git source has ended without providing the source. */
+  sourceIsUnavailable: (_: unknown, { endedFetch }: ReuseFacts) => endedFetch !== undefined,
+  /** A job in `reuse.keep` has to run, a job would run without the job that undoes it, or no job would run. */
+  planContradictsRequest: (_: unknown, { rejection }: ReuseFacts) => rejection !== undefined,
+  /** An artifact of an adopted job has expired or was deleted before the plan was confirmed. */
+  adoptedArtifactIsLost: (_: unknown, { artifactLoss }: ReuseFacts) => artifactLoss !== undefined,
   /** The sources have been compared, and the plan is not stored yet. */
   hasNewPlan: ({ context }: GuardArguments, { plan }: ReuseFacts) =>
     plan !== undefined && context.status.reuse?.jobs === undefined,
@@ -31,10 +63,28 @@ export const reuseGuards = {
     event.plan === undefined && context.status.reuse?.jobs !== undefined && context.status.reuse.confirmed !== true,
 };
 
-function failReuse(fields: WorkflowRunFields, { problem: message = "", now }: ReuseFacts): WorkflowRunFields {
-  const jobs = interruptJobs(fields.jobs, { message: "the run cannot reuse the earlier run", now });
-  return fail(setJobs(fields, { jobs }), { reason: "CannotReuse", message, now });
+/** Returns a branch that fails the run. None of the author's jobs has started at that point. */
+function failsIf<const Guard extends keyof typeof reuseGuards>(
+  type: Guard,
+  description: string,
+  explain: (event: ReuseFacts) => string | undefined,
+) {
+  function failReuse(fields: WorkflowRunFields, event: ReuseFacts): WorkflowRunFields {
+    const { now } = event;
+    const jobs = interruptJobs(fields.jobs, { message: "the run cannot reuse the earlier run", now });
+    return fail(setJobs(fields, { jobs }), { reason: "CannotReuse", message: `${explain(event)}`, now });
+  }
+
+  return {
+    guard: { type, params: facts<ReuseFacts> },
+    target: "Failed",
+    actions: write(failReuse),
+    description,
+    meta: { writer: "controller", reason: "CannotReuse" },
+  } as const;
 }
+
+const explainMismatch = ({ mismatch }: ReuseFacts) => mismatch?.message;
 
 function adopt(fields: WorkflowRunFields, { plan }: ReuseFacts): WorkflowRunFields {
   const { jobs = {}, concurrency = [] } = fields;
@@ -47,13 +97,20 @@ function confirm({ reuse, ...fields }: WorkflowRunFields): WorkflowRunFields {
 
 /** The branches of REUSE_SEEN. */
 export const followsReuse = [
-  {
-    guard: { type: "reuseHasProblem", params: facts<ReuseFacts> },
-    target: "Failed",
-    actions: write(failReuse),
-    description: "The earlier run cannot be reused. None of the author's jobs has started.",
-    meta: { writer: "controller", reason: "CannotReuse" },
-  },
+  failsIf("earlierRunIsMissing", "The earlier run was deleted, so its results cannot be adopted.", explainMismatch),
+  failsIf("earlierRunWasRetried", "A Retry has made the results of the earlier run obsolete.", explainMismatch),
+  failsIf("earlierRunIsIneligible", "The earlier run no longer qualifies for reuse.", explainMismatch),
+  failsIf(
+    "sourceIsUnavailable",
+    "The run has no source to compare with the source of the earlier run.",
+    ({ endedFetch }) => endedFetch && `the source is not available: ${notSucceeded(`job ${sourceJobId}`, endedFetch)}`,
+  ),
+  failsIf("planContradictsRequest", "No plan can satisfy the run's lists of jobs.", ({ rejection }) => rejection),
+  failsIf(
+    "adoptedArtifactIsLost",
+    "A job that the plan keeps has lost an artifact.",
+    ({ artifactLoss }) => `a job cannot be kept, because ${artifactLoss}; start a new run`,
+  ),
   {
     guard: { type: "hasNewPlan", params: facts<ReuseFacts> },
     actions: write(adopt),

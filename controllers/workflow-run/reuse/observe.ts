@@ -2,12 +2,12 @@
 
 import { callerOf } from "#api/artifacts/expiry.ts";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { unknownUser } from "#api/kubernetes/identity.ts";
 import { sourceJobId } from "#api/sources/git.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { compareJobId } from "#api/workflows/reuse.ts";
-import { notSucceeded } from "#machines/lib/text.ts";
-import type { ReuseFacts } from "#machines/workflow-run/reuse.ts";
+import { type ReuseFacts, wasRetried } from "#machines/workflow-run/reuse.ts";
 import type { ReuseStart, WorkflowRunFields } from "#machines/workflow-run/status.ts";
 import { authorsOf } from "#workflows/gates/approvers.ts";
 import { comparingRuntime, sourceChanges, sourceOf } from "#workflows/reuse/compare-job.ts";
@@ -26,6 +26,8 @@ interface Runs {
   readonly earlier: CompiledRun;
 }
 
+const attemptOf = ({ metadata, status }: WorkflowRun) => ({ uid: metadata.uid, attempt: status?.attempt ?? 1 });
+
 /** Returns the run and the earlier run, or why they do not belong together. */
 export function runsOf({ run, graph, earlier }: ObservedState, status: WorkflowRunFields): Runs | string | undefined {
   if (earlier === undefined || graph.kind !== "plan" || !graph.compiled.ok || !graph.definition) return undefined;
@@ -34,9 +36,7 @@ export function runsOf({ run, graph, earlier }: ObservedState, status: WorkflowR
   const subject = `WorkflowRun ${run.spec.reuse?.name}`;
   if (earlier.run === undefined) return `${subject} exists neither in the cluster nor in the archive`;
 
-  const { metadata, status: { attempt = 1 } = {} } = earlier.run;
-  const { reuse } = status;
-  if (reuse !== undefined && (reuse.uid !== metadata.uid || reuse.attempt !== attempt))
+  if (wasRetried({ recorded: status.reuse, found: attemptOf(earlier.run) }))
     return `${subject} was retried after this run had started; start a new run when it has finished`;
 
   const problem = whyNotReusable(run, earlier.run);
@@ -54,13 +54,12 @@ export function runsOf({ run, graph, earlier }: ObservedState, status: WorkflowR
 
 /** Returns what a run records about the earlier run when it starts. */
 export function reuseStart({ current, earlier }: Runs, { runtimeOf }: ObservedState): ReuseStart {
-  const { metadata, status } = earlier.run;
   const comparedOn = comparingRuntime(current, earlier, (name) => {
     const runtime = runtimeOf(name);
     return runtime && (runtime.status?.readyReplicas ?? 0);
   });
   return {
-    reuse: { name: metadata.name, uid: metadata.uid, attempt: status?.attempt ?? 1, ...(comparedOn && { comparedOn }) },
+    reuse: { name: earlier.run.metadata.name, ...attemptOf(earlier.run), ...(comparedOn && { comparedOn }) },
     authors: authorsOf(earlier.run) ?? [unknownUser],
   };
 }
@@ -76,7 +75,12 @@ export function observeReuse(context: RunContext, status: WorkflowRunFields): Re
   const implicitJobs = [sourceJobId, compareJobId].map((id) => memberOf(jobs, id));
   if (implicitJobs.some((job) => job?.startTime !== undefined && !hasEnded(job.phase))) return undefined;
 
-  if (typeof runs === "string") return { problem: runs, now };
+  if (typeof runs === "string") {
+    const recorded = reuse && { uid: reuse.uid, attempt: reuse.attempt };
+    const found = context.earlier?.run && attemptOf(context.earlier.run);
+    return { mismatch: { recorded, found, message: runs }, now };
+  }
+
   if (reuse === undefined) return undefined;
   if (reuse.jobs === undefined) return observePlan(runs, reuse, context);
 
@@ -84,8 +88,8 @@ export function observeReuse(context: RunContext, status: WorkflowRunFields): Re
   if (context.run.status?.reuse?.jobs === undefined) return undefined;
 
   const adopted = Object.values(jobs).filter(({ origin }) => origin !== undefined);
-  const loss = whyArtifactsAreLost(adopted, runs.earlier.run, now);
-  return loss === undefined ? { now } : { problem: `a job cannot be kept, because ${loss}; start a new run`, now };
+  const artifactLoss = whyArtifactsAreLost(adopted, runs.earlier.run, now);
+  return artifactLoss === undefined ? { now } : { artifactLoss, now };
 }
 
 function observePlan({ current, earlier }: Runs, reuse: ReuseStatus, context: RunContext): ReuseFacts | undefined {
@@ -96,7 +100,7 @@ function observePlan({ current, earlier }: Runs, reuse: ReuseStatus, context: Ru
   const fetch = memberOf(jobs, sourceJobId);
   if (plan.source?.fetch !== undefined && after === undefined) {
     if (fetch === undefined || !hasEnded(fetch.phase)) return undefined;
-    return { problem: `the source is not available: ${notSucceeded(`job ${sourceJobId}`, fetch)}`, now };
+    return { endedFetch: fetch, now };
   }
 
   const comparison = memberOf(jobs, compareJobId);
@@ -105,7 +109,7 @@ function observePlan({ current, earlier }: Runs, reuse: ReuseStatus, context: Ru
   const source = sourceChanges(sourceOf(earlier), after, comparison?.steps?.[0]);
   const pair = { current, earlier, source, runtimes: context.runtimes?.() ?? [] };
   const result = planReuse(pair, now);
-  if (!result.ok) return { problem: result.message, now };
+  if (!result.ok) return { rejection: result.message, now };
 
   const planned = { ...reuse, jobs: result.jobs, ...takenOver(pair) };
   const adoption = { plan, jobs, earlier: earlier.run, runAttempt: run.status?.attempt ?? 1, now };

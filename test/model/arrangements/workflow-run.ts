@@ -10,11 +10,12 @@ import {
   workflowRunStatus,
 } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
+import { reuseFailures } from "../samples/workflow-run.ts";
 import { ownerReferences } from "../situations/action-requests.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { finishEarlierRun, reuse } from "./earlier-run.ts";
 import { namespace } from "./pool.ts";
-import { job, step, WorkflowFixture, type WorkflowFixtureOptions } from "./workflow-fixture.ts";
+import { artifact, job, step, WorkflowFixture, type WorkflowFixtureOptions } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -251,7 +252,7 @@ function reusing(earlier: JobStatus["phase"], isSuspended: boolean): Scenario<Wo
     jobs: { build: { phase: "Waiting" as const } },
   };
   const first: WorkflowRunEvent =
-    earlier === "Failed" ? { type: "REUSE_SEEN", plan: planned, now } : { type: "REUSE_SEEN", problem: message, now };
+    earlier === "Failed" ? { type: "REUSE_SEEN", plan: planned, now } : reuseFailures.rejected;
   const base = scenario(
     `the reuse of a job that has ${earlier}`,
     [],
@@ -270,6 +271,71 @@ function reusing(earlier: JobStatus["phase"], isSuspended: boolean): Scenario<Wo
     async build() {
       const fixture = await base.build();
       await finishEarlierRun(fixture, { build: { phase: earlier } });
+      return fixture;
+    },
+  };
+}
+
+/** A run that has started, and finds that its earlier run has changed since then. */
+function losingEarlierRun(
+  cause: "missing" | "retried" | "ineligible" | "lostArtifact",
+  status: WorkflowRunStatus,
+): Scenario<WorkflowFixture, WorkflowRunEvent> {
+  const begin = restoreWorkflowRun(status);
+  return {
+    name: `a ${status.phase} run that cannot reuse (${cause})`,
+    start: begin,
+    events: (snapshot) => (snapshot === begin ? [reuseFailures[cause]] : []),
+    async build() {
+      const spec = { jobs, reuse };
+      const fixture = new WorkflowFixture({ spec }, (run) => run.status?.phase);
+      const { plane } = fixture;
+      const artifacts = { dist: { ...artifact("dist"), retentionSeconds: 1 } };
+      const earlier = await plane.create(
+        workflowRuns,
+        { metadata: { ...reuse, namespace }, spec: { jobs, ...(cause === "ineligible" && { trial: {} }) } },
+        running("Running"),
+        {
+          phase: "Failed",
+          attempt: 1,
+          completionTime: timestamp(plane.clock.now() - 2000),
+          jobs: { build: { phase: "Succeeded", artifacts } },
+        },
+      );
+
+      const origin = { ...reuse, uid: cause === "missing" ? "deleted" : earlier.metadata.uid };
+      const recorded = { ...origin, attempt: cause === "retried" ? 2 : 1, jobs: [] };
+      const adopted = { build: { phase: "Succeeded" as const, origin, artifacts } };
+      const stored = { ...status, reuse: recorded, jobs: adopted };
+      await plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec }, stored);
+      return fixture;
+    },
+  };
+}
+
+/** A run that reuses an earlier run, and whose Git ref is empty. */
+function reusingWithoutSource(isSuspended: boolean): Scenario<WorkflowFixture, WorkflowRunEvent> {
+  const git = { repoURL: "https://git.example.com/team/app", commitSHA: "${{ inputs.ref }}", "runs-on": "bash" };
+  const app = { inputs: { ref: { default: "" } }, source: { git }, jobs };
+  const spec = { workflowRef: { name: "app" }, reuse, ...(isSuspended && { suspend: true }) };
+  const base = scenario(
+    "a reuse without a source",
+    [],
+    { spec, workflows: { app } },
+    {
+      events: ({ value }) => (value === "Pending" ? [isSuspended ? specSuspend : freeze] : []),
+      follows(_, { type }) {
+        if (type === "SPEC_SUSPEND") return freeze;
+        if (type === "FREEZE") return start;
+        return type === "START" ? reuseFailures.noSource : undefined;
+      },
+    },
+  );
+  return {
+    ...base,
+    async build() {
+      const fixture = await base.build();
+      await finishEarlierRun(fixture, { build: { phase: "Failed" } });
       return fixture;
     },
   };
@@ -388,6 +454,10 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
       { events: (snapshot) => (snapshot.value === "Pending" ? [stop, terminate, toggle(snapshot)] : []) },
     ),
     ...[false, true].flatMap((isSuspended) => [reusing("Failed", isSuspended), reusing("Succeeded", isSuspended)]),
+    ...[false, true].map(reusingWithoutSource),
+    ...(["missing", "retried", "ineligible", "lostArtifact"] as const).flatMap((cause) =>
+      [running, suspended].map((status) => losingEarlierRun(cause, status("Waiting"))),
+    ),
     nested({ phase: "Pending" }, parentStopped),
     ...[running, suspended].flatMap((status) => [
       // The first scenario is the one that mutants get. With an active job, a stop and a termination take equivalent
@@ -432,7 +502,15 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
     SPEC_SUSPEND: (fixture) => fixture.exists(),
     RETRY: (fixture) =>
       fixture.requestAction("Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=build" } }),
-    REUSE_SEEN: noAction,
+    async REUSE_SEEN(fixture, { mismatch, artifactLoss, endedFetch }) {
+      // These runs are stored before the controller starts, and fail in their first reconcile.
+      if (mismatch ?? artifactLoss) await fixture.start();
+      if (endedFetch === undefined || !fixture.options.spec.suspend) return;
+
+      // A suspended run starts no job, so the test ends the source job.
+      await fixture.until(async () => (await fixture.subject()).status?.phase === "Suspended");
+      await patchStatus(fixture, "ci", { jobs: { source: endedFetch } });
+    },
     RECORD_ACTIONS: noAction,
     FORGET_ACTIONS: noAction,
     async JOBS(fixture, event) {

@@ -77,6 +77,14 @@ function reasonFromParent(before: Status, event: Move["event"]): string {
   return hasTime ? (reason === "TimedOut" ? reason : "Stopped") : "Terminated";
 }
 
+/** Returns the message of a run that cannot reuse the earlier run. */
+function reuseProblem(event: Move["event"]): unknown {
+  const loss = field(event, "artifactLoss");
+  if (loss) return `a job cannot be kept, because ${loss}; start a new run`;
+  if (field(event, "endedFetch")) return "the source is not available: ";
+  return propertiesOf(field(event, "mismatch")).message ?? field(event, "rejection");
+}
+
 /** The events that apply while jobs are running, whether or not the run is suspended. */
 const whileInProgress: Readonly<Record<string, HandlesEvent>> = {
   JOBS: jobsDiffer,
@@ -84,7 +92,7 @@ const whileInProgress: Readonly<Record<string, HandlesEvent>> = {
   TIME_OUT: true,
   REUSE_SEEN: (before, event) => {
     const { jobs, confirmed } = propertiesOf(before.reuse);
-    return Boolean(field(event, "problem") || (field(event, "plan") ? !jobs : jobs && !confirmed));
+    return Boolean(reuseProblem(event) || (field(event, "plan") ? !jobs : jobs && !confirmed));
   },
   ...workspaceChanges,
 };
@@ -107,10 +115,16 @@ function reuseClaims({ before, event, after }: Move): Record<string, boolean> {
 
   if (event.type !== "REUSE_SEEN") return { "only REUSE_SEEN changes the plan": !differs(before.reuse, after.reuse) };
 
-  const problem = field(event, "problem");
+  const problem = reuseProblem(event);
   const plan = field(event, "plan");
-  if (problem)
-    return { "a run that cannot reuse explains why": after.reason === "CannotReuse" && after.message === problem };
+  if (problem) {
+    // The result of the source job follows in the message.
+    const explains = field(event, "endedFetch")
+      ? String(after.message).startsWith(`${problem}`)
+      : after.message === problem;
+    return { "a run that cannot reuse explains why": after.reason === "CannotReuse" && explains };
+  }
+
   if (plan)
     return { "the plan and its adoptions are one write": !differs({ reuse: after.reuse, jobs: after.jobs }, plan) };
 
@@ -168,7 +182,7 @@ export const workflowRunOracle: Oracle = {
     SPEC_SUSPEND: () => ["Pending"],
     INVALID: ["Failed"],
     JOBS: ["stays"],
-    REUSE_SEEN: ({ event }) => [field(event, "problem") ? "Failed" : "stays"],
+    REUSE_SEEN: ({ event }) => [reuseProblem(event) ? "Failed" : "stays"],
     JOBS_SUCCEEDED: ["Succeeded"],
     OUTPUTS_FAILED: ["Failed"],
     JOB_FAILED: ["Failed"],

@@ -44,6 +44,17 @@ function record(uid: string): AppliedAction {
   };
 }
 
+const recorded = { uid: reused.uid, attempt: 1 };
+const reuseSeen = { type: "REUSE_SEEN", now: at(2) } as const;
+export const reuseFailures = {
+  missing: { ...reuseSeen, mismatch: { recorded, message } },
+  retried: { ...reuseSeen, mismatch: { recorded, found: { ...recorded, attempt: 2 }, message } },
+  ineligible: { ...reuseSeen, mismatch: { recorded, found: recorded, message } },
+  noSource: { ...reuseSeen, endedFetch: { phase: "Failed" } },
+  rejected: { ...reuseSeen, rejection: message },
+  lostArtifact: { ...reuseSeen, artifactLoss: 'its artifact "dist" has expired' },
+} as const;
+
 export const workflowRunSamples: Samples<WorkflowRunEvent> = {
   FREEZE: [{ type: "FREEZE", name: "ci-snapshot-1a2b3c4d" }],
   START: [
@@ -52,7 +63,9 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
     { type: "START", jobs: ["build", "deploy"], reused: { reuse: reused, authors: ["ann", "ben"] }, now: at(1) },
   ],
   REUSE_SEEN: [
-    { type: "REUSE_SEEN", problem: message, now: at(2) },
+    ...Object.values(reuseFailures),
+    { ...reuseFailures.retried, mismatch: { recorded, found: { ...recorded, uid: "restored-uid" }, message } },
+    { ...reuseFailures.ineligible, mismatch: { found: recorded, message } },
     {
       type: "REUSE_SEEN",
       plan: { reuse: { ...reused, jobs: [] }, jobs: { build: job("Succeeded"), deploy: job("Waiting") } },
@@ -117,7 +130,7 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
 
 export const workflowRunWalk: Walk = {
   samples: workflowRunSamples,
-  minimumPaths: 410,
+  minimumPaths: 660,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as WorkflowRunSnapshot;
     const { jobs, reason, conditions, shutdown, suspended, observedSpecSuspend, appliedActions = [] } = context.status;

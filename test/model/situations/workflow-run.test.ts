@@ -12,12 +12,13 @@ import {
 } from "#controllers/workflow-run/run/observers.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
+import type { ReuseFacts } from "#machines/workflow-run/reuse.ts";
 import type { WorkflowRunFields } from "#machines/workflow-run/status.ts";
 import { observedStateOf } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { templatesIn } from "#workflows/templates/collect-templates.ts";
-import { at } from "../samples/samples.ts";
+import { artifact, at } from "../samples/samples.ts";
 import { observerSituations, type Situation, testObservers } from "./situations.ts";
 
 type RunSituation = Situation<typeof workflowRunMachine, RunContext>;
@@ -221,13 +222,18 @@ function reusing(earlierJobs: Record<string, JobStatus> | undefined): Partial<Ru
 const failedEarlier = reusing({ build: { phase: "Succeeded" }, deploy: { phase: "Failed" } });
 const missing = "WorkflowRun earlier exists neither in the cluster nor in the archive";
 const reused = { name: "earlier", uid: "earlier-uid", attempt: 1 };
+const recorded = { uid: "earlier-uid", attempt: 1 };
 const isPending = (status: WorkflowRunFields) => status.jobs === undefined;
 const awaitsPlan = ({ reuse }: WorkflowRunFields) => reuse !== undefined && !reuse.confirmed;
 
 const reuse: Record<string, RunSituation> = {
   "the earlier run is missing": situation(reusing(undefined), (status) => [
     isPending(status) && { ...invalid, reason: "CannotReuse", message: missing },
-    !status.reuse?.confirmed && { type: "REUSE_SEEN", problem: missing, now },
+    !status.reuse?.confirmed && {
+      type: "REUSE_SEEN",
+      mismatch: { recorded: status.reuse && recorded, message: missing },
+      now,
+    },
   ]),
   "the earlier run has failed": (status) => {
     if (status.phase !== "Pending" && status.jobs?.build?.phase !== "Waiting" && !status.reuse?.jobs) return undefined;
@@ -250,6 +256,61 @@ const reuse: Record<string, RunSituation> = {
 };
 const { START, INVALID, REUSE_SEEN } = workflowRunObservers;
 
+/** A run that has started with this status, and whose earlier run now has the status `earlier`. */
+function cannotReuse(
+  facts: Omit<ReuseFacts, "now">,
+  earlier: Partial<WorkflowRunStatus>,
+  status: Partial<WorkflowRunStatus> = {},
+  workflow: Partial<WorkflowSpec> = {},
+): RunSituation {
+  const { run = plain.run, earlier: { compiled } = {} } = failedEarlier;
+  if (compiled === undefined) return expect.unreachable();
+
+  const changed = { ...compiled.run, status: { phase: "Failed" as const, ...compiled.run.status, ...earlier } };
+  const observed = {
+    run: { ...run, status: { phase: "Running" as const, reuse: reused, ...status } },
+    graph: { ...compileGraph(workflow), definition: compiled.definition },
+    earlier: { run: changed, compiled: { ...compiled, run: changed } },
+  };
+  return situation(observed, () => [{ type: "REUSE_SEEN", ...facts, now }]);
+}
+
+const succeededJob = { phase: "Succeeded" } as const;
+const adoptedJob = {
+  ...succeededJob,
+  origin: { name: "earlier", uid: "earlier-uid" },
+  artifacts: { dist: { ...artifact("dist", "producer"), retentionSeconds: 1 } },
+};
+const obstacles = {
+  "the earlier run was retried": cannotReuse(
+    { mismatch: { recorded, found: { ...recorded, attempt: 2 }, message: expect.stringContaining("was retried") } },
+    { attempt: 2 },
+  ),
+  "the earlier run has not finished": cannotReuse(
+    { mismatch: { recorded, found: recorded, message: expect.stringContaining("has not finished") } },
+    { phase: "Running" },
+  ),
+  "the source job has failed": cannotReuse(
+    { endedFetch: { phase: "Failed" } },
+    {},
+    { jobs: { source: { phase: "Failed" } } },
+    { source: { git: { repoURL: "https://git.example.com/team/app", "runs-on": "bash" } } },
+  ),
+  "every job would be kept": cannotReuse(
+    { rejection: expect.stringContaining("every job of earlier would be kept") },
+    { jobs: { build: succeededJob, deploy: succeededJob } },
+  ),
+  "an adopted artifact has expired": cannotReuse(
+    { artifactLoss: expect.stringContaining('its artifact "dist"') },
+    { completionTime: timestamp(now - 2000) },
+    { reuse: { ...reused, jobs: [] }, jobs: { build: adoptedJob } },
+  ),
+};
+/** The sampled jobs have neither a source job nor artifacts, so the observer gets the status of the situation's run. */
+const ofStoredStatus: typeof workflowRunObservers = {
+  REUSE_SEEN: (context) => REUSE_SEEN?.(context, context.run.status ?? {}),
+};
+
 const byAction = "an accepted WorkflowAction";
 testObservers("workflow-run", {
   inputs: [
@@ -257,6 +318,7 @@ testObservers("workflow-run", {
     ...observerSituations(workflowRunMachine, endingObservers, endings),
     ...observerSituations(workflowRunMachine, workflowRunObservers, progress),
     ...observerSituations(workflowRunMachine, { START, INVALID, REUSE_SEEN } as typeof workflowRunObservers, reuse),
+    ...observerSituations(workflowRunMachine, ofStoredStatus, obstacles),
   ],
   sentBy: {
     JOBS: "the statecharts of the jobs",
