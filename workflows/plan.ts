@@ -308,8 +308,8 @@ export interface Dialect {
   trigger(): Trigger;
   /** Returns the ID by which expressions refer to a job. */
   idOf(job: string): string;
-  /** Returns why the run leaves out a job, regardless of the jobs that it needs. */
-  whyNotSelected(job: string): string | undefined;
+  /** The jobs that the run was started for, if it leaves out the other jobs. */
+  readonly onlyJobs: readonly string[] | undefined;
   /** Returns why the run leaves out a job or matrix instance that is ready. */
   whyLeftOut(job: JobPlan, contexts: ContextValues): string | undefined;
   /** Returns why a job or matrix instance that is due must not start. */

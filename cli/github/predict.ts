@@ -9,6 +9,7 @@ import { listed, type YamlMap } from "#workflows/compile/written-values.ts";
 import { callsStatusFunction, usageOf } from "#workflows/expressions/usage.ts";
 import { conditionSource, evaluateIf, expressionsIn, parseSource } from "#workflows/github/expression.ts";
 import { callArguments } from "#workflows/github/plan/call.ts";
+import { withDialect } from "#workflows/github/plan/dialect.ts";
 import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
 import { checkEnvironment, environmentNameOf } from "#workflows/github/plan/environment.ts";
 import { excludedByFilter, noRunnerMessage, placementOf } from "#workflows/github/plan/placement.ts";
@@ -16,7 +17,7 @@ import { type GithubValues, githubValues } from "#workflows/github/plan/run-valu
 import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
 import { instancesOf } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, Templates } from "#workflows/plan.ts";
-import { whyNotSelected } from "#workflows/reuse/selection.ts";
+import { selectionOf, whyNotSelected } from "#workflows/reuse/selection.ts";
 import { member } from "../manifests/members.ts";
 
 /** `may run` means that the outcome depends on the outputs or results of other jobs. */
@@ -65,7 +66,7 @@ function predictRun(scope: Scope): Prediction[] {
       id,
       outcome: outcomeOf(predictions.filter((prediction) => prediction.job === id)),
     }));
-    const reason = whyNotSelected(plan, run.spec, job);
+    const reason = whyNotSelected(selectionOf(plan, run.spec, job, values && withDialect(run, values).dialect));
     if (reason !== undefined) predictions.push({ job: job.id, outcome: "is left out", reason });
     else if (values) predictions.push(...predictGithub(job, jobSpec, needs, { ...scope, values }));
     else predictions.push(predictNative(job, jobSpec, needs));
@@ -95,8 +96,6 @@ function predictGithub(job: JobPlan, jobSpec: JobSpec, needs: Needs, scope: Gith
   const { id, strategy, github: form = {} } = job;
   const { values } = scope;
   const only = (outcome: Outcome, reason: string): Prediction[] => [{ job: id, outcome, reason }];
-  if (scope.run.spec.caller === undefined && values.githubRun.plan.onlyJobs?.includes(id) === false)
-    return only("is left out", "--job does not select this job");
 
   try {
     const condition = String(jobSpec.if ?? "");

@@ -10,6 +10,7 @@ import { firstFailure, wasInterrupted } from "../work/derive.ts";
 import { type Cause, facts, type IfResult, ifGuards, type Update } from "../work/start.ts";
 import { type Adopting, adoptGuards, adoptsResult } from "./adopt.ts";
 import { type CancelFacts, cancelGuards, queuedCancelGuards, skipsWaiting } from "./cancel.ts";
+import { isOutsideGithubJobs, isOutsideOnlyJobs, type JobSelection, notSelectedMessage } from "./selection.ts";
 import * as updates from "./status.ts";
 
 export interface Needs {
@@ -19,8 +20,8 @@ export interface Needs {
   readonly isSourcePending?: boolean;
   /** The run reuses an earlier run, and its plan is not confirmed yet. */
   readonly isReusePending?: boolean;
-  /** Explains that the run was started for other jobs only. */
-  readonly notSelected?: string;
+  /** Present if the run was started for some of its jobs only. */
+  readonly selection?: JobSelection;
   readonly now: number;
 }
 
@@ -150,8 +151,10 @@ export const needsGuards = {
   ...adoptGuards,
   /** The run reuses an earlier run, and its plan is not confirmed yet. */
   reuseIsPending: (_: unknown, { isReusePending = false }: Needs) => isReusePending,
-  /** The run was started for other jobs only. */
-  isNotSelected: (_: unknown, { notSelected }: Needs) => notSelected !== undefined,
+  /** The author wrote the job, and `spec.onlyJobs` names neither the job nor a job that depends on it. */
+  isOutsideOnlyJobs: (_: unknown, { selection }: Needs) => selection !== undefined && isOutsideOnlyJobs(selection),
+  /** A GitHub workflow that is not called by another workflow has `github.onlyJobs`, which does not name the job. */
+  isOutsideGithubJobs: (_: unknown, { selection }: Needs) => selection !== undefined && isOutsideGithubJobs(selection),
   /** A direct or indirect dependency has not finished, or the Git source is still being fetched. */
   aNeedIsUnfinished: (_: unknown, { needs, isSourcePending = false }: Needs) =>
     isSourcePending || !needs.every(hasEnded),
@@ -272,10 +275,17 @@ export const awaitsNeeds = {
       meta: { writer: "controller" },
     },
     {
-      guard: { type: "isNotSelected", params: facts<Needs> },
+      guard: { type: "isOutsideOnlyJobs", params: facts<Needs> },
       target: "Skipped",
-      actions: write(leaveOut(({ notSelected }: Needs) => notSelected)),
-      description: "The run was started for other jobs only.",
+      actions: write(leaveOut<Needs>(() => notSelectedMessage)),
+      description: "The run was started for other jobs only, and none of them needs this job.",
+      meta: { writer: "controller", reason: "LeftOut" },
+    },
+    {
+      guard: { type: "isOutsideGithubJobs", params: facts<Needs> },
+      target: "Skipped",
+      actions: write(leaveOut<Needs>(() => notSelectedMessage)),
+      description: "The GitHub workflow was started for other jobs only.",
       meta: { writer: "controller", reason: "LeftOut" },
     },
     {

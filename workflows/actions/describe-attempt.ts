@@ -7,7 +7,7 @@ import { conditionUsesOutputs } from "../inputs/input-use.ts";
 import { instanceKey } from "../matrix/matrix.ts";
 import { instanceKeys } from "../retry/job-work.ts";
 import { wouldRun } from "../retry/retry-conditions.ts";
-import { whyNotSelected } from "../reuse/selection.ts";
+import { selectionOf, whyNotSelected } from "../reuse/selection.ts";
 import { instanceStatuses, memberOf, resultOf } from "../values/values.ts";
 import type { AttemptPlan } from "./attempt.ts";
 
@@ -117,7 +117,7 @@ function forecast({ context, nextJobs }: AttemptPlan): ReadonlyMap<string, Forec
     const predict = (): Forecast => {
       // A matrix that keeps some of its instances has already started.
       if (set.get(id) !== "all") return "runs";
-      if (values.dialect?.whyNotSelected(id) ?? whyNotSelected(plan, run.spec, job)) return "skipped";
+      if (whyNotSelected(selectionOf(plan, run.spec, job, values.dialect))) return "skipped";
       if (!job.if?.asksStatus && !job.ancestors.every(succeeds)) return "skipped";
 
       const running = job.needs.filter((need) => (forecasts.get(need) ?? "skipped") !== "skipped");

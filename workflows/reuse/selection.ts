@@ -3,8 +3,14 @@
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { forbidden, invalid, required } from "#api/validation/rule.ts";
 import { compareJobId } from "#api/workflows/reuse.ts";
+import {
+  isOutsideGithubJobs,
+  isOutsideOnlyJobs,
+  type JobSelection,
+  notSelectedMessage,
+} from "#machines/job/selection.ts";
 import { type FieldError, listOf } from "../compile/field-error.ts";
-import { isImplicitJob, type JobPlan, type WorkflowPlan } from "../plan.ts";
+import { type Dialect, isImplicitJob, type JobPlan, type WorkflowPlan } from "../plan.ts";
 
 type Selection = Pick<WorkflowRunSpec, "onlyJobs" | "reuse" | "trial">;
 
@@ -12,15 +18,26 @@ type Selection = Pick<WorkflowRunSpec, "onlyJobs" | "reuse" | "trial">;
 export const writtenJobs = (plan: WorkflowPlan): JobPlan[] =>
   [...plan.jobs.values()].filter((job) => !isImplicitJob(job));
 
+const selectedJobs = (plan: WorkflowPlan, { onlyJobs }: Selection) =>
+  onlyJobs?.map((id) => ({ id, ancestors: plan.jobs.get(id)?.ancestors }));
+
 /** Whether `onlyJobs` names a job, or a job that needs it. */
-export function isSelected(plan: WorkflowPlan, { onlyJobs }: Selection, id: string): boolean {
-  return onlyJobs?.some((selected) => selected === id || plan.jobs.get(selected)?.ancestors.includes(id)) ?? true;
+export const isSelected = (plan: WorkflowPlan, selection: Selection, id: string): boolean =>
+  !isOutsideOnlyJobs({ id, onlyJobs: selectedJobs(plan, selection) });
+
+/** Returns the facts from which the job statechart decides whether a run leaves out a job. */
+export function selectionOf(plan: WorkflowPlan, selection: Selection, job: JobPlan, dialect?: Dialect): JobSelection {
+  return {
+    id: job.id,
+    isImplicit: isImplicitJob(job),
+    onlyJobs: selectedJobs(plan, selection),
+    githubJobs: dialect?.onlyJobs,
+  };
 }
 
-/** Returns why a run leaves out a job, regardless of the jobs that it needs. */
-export function whyNotSelected(plan: WorkflowPlan, selection: Selection, job: JobPlan): string | undefined {
-  return isImplicitJob(job) || isSelected(plan, selection, job.id) ? undefined : "--job does not select this job";
-}
+/** Predicts why the job statechart leaves out a job, regardless of the jobs that it needs. */
+export const whyNotSelected = (selection: JobSelection): string | undefined =>
+  isOutsideOnlyJobs(selection) || isOutsideGithubJobs(selection) ? notSelectedMessage : undefined;
 
 /** Explains that one of the running jobs would leave work behind, because the job that undoes it is not selected. */
 export function whyNotUndone(

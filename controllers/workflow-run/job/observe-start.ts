@@ -9,7 +9,7 @@ import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
 import { isComparison, isImplicitJob } from "#workflows/plan.ts";
 import { isSameSource, sourceOf, usedInstallations } from "#workflows/reuse/compare-job.ts";
 import { configMapKeys } from "#workflows/reuse/job-reads.ts";
-import { whyNotSelected } from "#workflows/reuse/selection.ts";
+import { selectionOf } from "#workflows/reuse/selection.ts";
 import { followsReplacedJob, memberOf, progressOfNeeds, withReplacedAsFailed } from "#workflows/values/values.ts";
 import { holdsGroup, rejectionReason, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
@@ -26,14 +26,14 @@ export const needsObservers = {
   NEEDS_SEEN(context: JobContext) {
     const { run, plan, job, jobs, instance, values, now } = context;
     const id = instance?.job ?? job.id;
-    const notSelected = values.dialect?.whyNotSelected(id) ?? whyNotSelected(plan, run.spec, { ...job, id });
+    const selection = selectionOf(plan, run.spec, { ...job, id }, values.dialect);
     // A Stop skips a waiting job at once, so a dependency can end before its own dependencies have.
     const needs = job.ancestors.map((id) => (memberOf(jobs, id) ?? newJob()).phase);
     return {
       needs,
       ...(isSourcePending(context) && { isSourcePending: true }),
       ...(isReusePending(context) && { isReusePending: true }),
-      ...(notSelected !== undefined && { notSelected }),
+      ...((selection.onlyJobs ?? selection.githubJobs) && { selection }),
       now,
     };
   },

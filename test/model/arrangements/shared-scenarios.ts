@@ -21,6 +21,8 @@ import {
   lateCleanupStep,
   needsSeen,
   noSlot,
+  outsideGithubJobs,
+  outsideOnlyJobs,
   resumedRun,
   retryRequested,
   skipRequested,
@@ -142,7 +144,12 @@ export function jobScenarios<S extends WorkflowFixture>(
       ),
       follows: (_, { type }) => (type === "NEEDS_SEEN" ? { ...trueIf, value: false } : undefined),
     },
-    scenario("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
+    scenario("a job that is not selected", { ...needsSeen, selection: outsideGithubJobs }, from(bySelection)),
+    scenario(
+      "a job that onlyJobs leaves out",
+      { ...needsSeen, selection: outsideOnlyJobs },
+      run({}, { trial: {}, onlyJobs: ["first"] }),
+    ),
     scenario("a job that a filter excludes", { ...trueIf, exclusions: ["--matrix"] }, from(byFilter), "Waiting", id),
     scenario("a job whose source cannot be fetched", sourceFailed, from(withInvalidRef)),
     ...(["Succeeded", "Failed", "Cancelled", "Skipped"] as const).map((endedAs) =>

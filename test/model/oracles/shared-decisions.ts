@@ -130,9 +130,13 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     return request && [target, request.reason, request.message];
   },
   NEEDS_SEEN(_, event) {
-    const { needs, notSelected, isSourcePending, isReusePending } = event as EventOf<"NEEDS_SEEN">;
+    const { needs, selection, isSourcePending, isReusePending } = event as EventOf<"NEEDS_SEEN">;
     if (isReusePending) return ["stays"];
-    if (notSelected !== undefined) return ["Skipped", "LeftOut", notSelected];
+
+    const wanted = selection?.onlyJobs?.flatMap(({ id, ancestors = [] }) => [id, ...ancestors]);
+    const lists = [selection?.githubJobs, selection?.isImplicit ? undefined : wanted];
+    if (selection && lists.some((list) => list && !list.includes(selection.id)))
+      return ["Skipped", "LeftOut", "--job does not select this job"];
     return isSourcePending || needs.some((phase) => !ends.includes(phase)) ? ["stays"] : undefined;
   },
   IF_EVALUATED(_, event) {

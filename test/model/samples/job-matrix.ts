@@ -61,7 +61,7 @@ const samples: Samples<JobMatrixEvent> = {
 
 export const jobMatrixWalk: Walk = {
   samples,
-  minimumPaths: 37,
+  minimumPaths: 39,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobMatrixSnapshot;
     return [value, context.status.continued, context.status.outputs, context.status.former?.length];

@@ -44,7 +44,7 @@ export const jobWorkflowWalk: Walk = {
   starts: [
     restoreJobWorkflow({ phase: "Running", attempt: 1, collision: maxCollisions, matrix: { n: 1 }, workflowRunName }),
   ],
-  minimumPaths: 467,
+  minimumPaths: 491,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobWorkflowSnapshot;
     const { startTime, collision, continued, workflowRunName: name, reason, attempt = 1, opened } = context.status;

@@ -8,6 +8,8 @@ const message = "text for people";
 const now = at(1);
 
 export const needsSeen = { type: "NEEDS_SEEN", needs: [], now } as const;
+export const outsideOnlyJobs = { id: "build", onlyJobs: [{ id: "first", ancestors: [] }] };
+export const outsideGithubJobs = { id: "build", githubJobs: ["first"] };
 export const invalidIf = {
   type: "IF_EVALUATED",
   checksStatus: false,
@@ -72,9 +74,14 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
   NEEDS_SEEN: [
     { ...needsSeen, needs: ["Succeeded", "Failed"] },
     { ...needsSeen, needs: ["Failed", "Running"] },
-    { ...needsSeen, needs: ["Waiting"], notSelected: message },
+    { ...needsSeen, needs: ["Waiting"], selection: outsideOnlyJobs },
+    { ...needsSeen, needs: ["Waiting"], selection: outsideGithubJobs },
+    { ...needsSeen, selection: { ...outsideOnlyJobs, isImplicit: true } },
+    { ...needsSeen, selection: { ...outsideOnlyJobs, id: "first" } },
+    { ...needsSeen, selection: { ...outsideGithubJobs, id: "first" } },
+    { ...needsSeen, selection: { id: "build", onlyJobs: [{ id: "first" }, { id: "last", ancestors: ["build"] }] } },
     { ...needsSeen, isSourcePending: true },
-    { ...needsSeen, isReusePending: true, notSelected: message },
+    { ...needsSeen, isReusePending: true, selection: outsideOnlyJobs },
   ],
   IF_EVALUATED: [
     trueIf,

@@ -1,10 +1,12 @@
 /** The situations that all kinds of jobs share. */
+
 import { expect } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
 import type { CommonJobEvent, QueueEvent, Slots } from "#machines/job/start.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { leavingOut } from "../arrangements/shared-scenarios.ts";
+import { outsideGithubJobs, outsideOnlyJobs } from "../samples/turns.ts";
 import {
   type Case,
   compiled,
@@ -132,9 +134,15 @@ export function waitingCases<Event extends { readonly type: string }>(
       },
       resolved,
     ],
+    "onlyJobs names another job": [
+      { plan: compiled({ jobs: { first: build, build } }), spec: { onlyJobs: ["first"] } },
+      { ...noNeeds, selection: { ...outsideOnlyJobs, isImplicit: false } },
+      alone,
+      resolved,
+    ],
     "the job is not selected": [
       { plan: compiled(bySelection) },
-      { ...noNeeds, notSelected: "--job does not select this job" },
+      { ...noNeeds, selection: { ...outsideGithubJobs, isImplicit: false } },
       alone,
       github,
     ],

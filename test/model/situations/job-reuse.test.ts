@@ -56,6 +56,7 @@ testCombinations(
       last: { ...plain, needs: "next" },
     };
 
+    const ancestors: Record<string, string[]> = { build: ["first"], last: ["next", "build", "first"] };
     const isPending = reuse !== undefined && plan !== "is confirmed" && !isStopping;
     const isLeftOut = selection === "a dependency" || selection === "an unrelated job";
     return {
@@ -74,7 +75,13 @@ testCombinations(
         NEEDS_SEEN: {
           needs: ["Succeeded"],
           ...(isPending && { isReusePending: true }),
-          ...(isLeftOut && { notSelected: "--job does not select this job" }),
+          ...(onlyJobs && {
+            selection: {
+              id: "build",
+              isImplicit: false,
+              onlyJobs: onlyJobs.map((id) => ({ id, ancestors: ancestors[id] ?? [] })),
+            },
+          }),
           now,
         },
       },
@@ -166,7 +173,15 @@ testCombinations(
       run: { reuse: reused },
       observed: withStore,
     },
-    reports: { NEEDS_SEEN: { needs: [], now } },
+    reports: {
+      NEEDS_SEEN: {
+        needs: [],
+        ...(!isSelected && {
+          selection: { id: "source", isImplicit: true, onlyJobs: [{ id: "build", ancestors: [] }] },
+        }),
+        now,
+      },
+    },
     leadsTo: "Queued",
   }),
 );

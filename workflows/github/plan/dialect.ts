@@ -15,11 +15,10 @@ import { limitsOf, timeoutOf } from "./strategy.ts";
 /** Adds GitHub's rules for jobs to the values of a run. */
 export function withDialect(run: WorkflowRun, values: GithubValues): RunValues & GithubValues {
   const { settings, plan, idOf } = values.githubRun;
-  const selected = run.spec.caller === undefined ? plan.onlyJobs : undefined;
   const dialect: Dialect = {
     trigger: () => triggerOf(values),
     idOf,
-    whyNotSelected: (job) => (selected?.includes(job) === false ? "--job does not select this job" : undefined),
+    onlyJobs: run.spec.caller === undefined ? plan.onlyJobs : undefined,
     whyLeftOut(job, contexts) {
       const placement = chainOf(job) && placementIn(job, settings, contexts);
       return (
