@@ -24,7 +24,7 @@ const moduleMocks = ["test/integration/local/workspace-removal.test.ts", "test/s
 const measuredSituations = "test/model/situations/{persistent-workspace,run,workflow-action,job}*.test.ts";
 
 /** These tests run on a virtual clock, so `.ci/run` can give them the CPU time that other tests leave unused. */
-const controllerTests = ["controllers/**/*.integration.test.ts", "test/workflows/**/*.test.ts"];
+const controllerTests = ["{controllers,add-ons/*/controller}/**/*.integration.test.ts", "test/workflows/**/*.test.ts"];
 
 /** Tests wait for conditions, so a timeout only ends a test that hangs. It must be long enough for a busy machine. */
 const timeout = (seconds: number): TestUserConfig => ({ testTimeout: seconds * 1000, hookTimeout: seconds * 1000 });

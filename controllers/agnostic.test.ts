@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { sourcesOf } from "#test/support/sources.ts";
 
 test("controllers handle only references, and open no stores, files or connections to Pods", async () => {
-  const sources = new Map([...(await sourcesOf("controllers")), ...(await sourcesOf("workflows"))]);
+  const sources = new Map(await sourcesOf("controllers", "workflows", "add-ons/*/controller", "add-ons/github"));
   // The step runner and its built-in actions run in the Pod. The controllers must not import them.
-  const inPod = /github\/(runner\/system\/|builtin\/(?!catalog\.ts))/;
+  const inPod = /github\/(github-step\.ts|runner\/system\/|builtin\/(?!catalog\.ts))/;
   for (const file of sources.keys()) if (inPod.test(file)) sources.delete(file);
   const importsRunner = /^import (?!type )[^;]*"[^"]*\/(system\/|builtin\/(?!catalog\.ts))[^"]*";$/m;
   expect([...sources].filter(([, text]) => importsRunner.test(text)).map(([file]) => file)).toEqual([]);

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
+import { createBatchController } from "#add-ons/batches/controller/controller.ts";
 import { labels } from "#api/labels.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { createBatchController } from "./batch/controller.ts";
 import { type Caches, createCaches } from "./scheduler/caches.ts";
 import { createWorkflowRunController } from "./workflow-run/index.ts";
 

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { parse } from "acorn";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { launch, stepNodeArguments } from "#add-ons/github/runner/launch.ts";
 import { connectExecutor } from "#runtime/link/connect.ts";
 import { programsVariable } from "#test/integration/support/entry.ts";
-import { launch, stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp } from "./build/app.ts";
 import { launcherHeader } from "./bundle.ts";
 
@@ -84,7 +84,7 @@ test.each(["agent", "executor"])("the bundled %s starts from bytecode", async (c
 test("the Node.js of a step accepts the bytecode of the step runner", async () => {
   const runner = join(directory, "app/github-step");
   const files = (await readdir(runner)).flatMap((name) => /^(.*\.cjs)\..*\.bin$/.exec(name)?.[1] ?? []);
-  const program = `const { compile } = await import("#workflows/github/runner/system/code-cache.ts");
+  const program = `const { compile } = await import("#system/code-cache.ts");
     console.log(process.argv.slice(1).map((file) => compile(file).cachedDataRejected).join());`;
   const args = [...stepNodeArguments, "-e", program, ...files.map((name) => join(runner, name))];
   expect((await promisify(execFile)(process.execPath, args, { env: {} })).stdout).toBe("false,false\n");

@@ -5,10 +5,10 @@
 import { constants, copyFile, cp, mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { stepNodeArguments } from "#add-ons/github/runner/launch.ts";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
 import { executorFiles, incompleteMarker } from "#runtime/injector/copy.ts";
 import { keptPrefix, keptVariables } from "#runtime/injector/kept-variables.ts";
-import { stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp, terminalPackage } from "./build/app.ts";
 import { buildImageLoader } from "./build/pod-programs.ts";
 

@@ -12,7 +12,7 @@ export const programOwners: readonly string[] = [
   handlers,
   "runtime/agent/dependencies/python",
   "runtime/agent/dependencies/node",
-  "workflows/github/builtin/setup",
+  "add-ons/github/builtin/setup",
 ];
 
 export async function renderWorkerPrograms(): Promise<Map<string, string>> {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { importGithub } from "#add-ons/github/testing/import-github.ts";
 import { review } from "#test/support/admission.ts";
-import { importGithub } from "#workflows/testing/github.ts";
 import type { Lookups } from "./lookups.ts";
 import { lookups } from "./testing/objects.ts";
 

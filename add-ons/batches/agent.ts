@@ -1,7 +1,7 @@
 import { agentResultsPath, maxResultsRequestBytes, type ResultsRequest } from "#api/batches/results-api.ts";
 import type { AgentAddOn } from "#runtime/agent/add-on.ts";
-import { chunkMode } from "#runtime/agent/batches/chunk-mode.ts";
-import { readResults } from "#runtime/agent/batches/read-results.ts";
+import { chunkMode } from "./agent/chunk-mode.ts";
+import { readResults } from "./agent/read-results.ts";
 
 export default {
   createMode: (context, attempt, workers) =>

@@ -1,5 +1,5 @@
 import type { ControllerAddOn } from "#controllers/add-on.ts";
-import { createBatchController } from "#controllers/batch/controller.ts";
+import { createBatchController } from "./controller/controller.ts";
 
 export default {
   createController: (deps, informers) => createBatchController(deps, informers),

@@ -1,6 +1,6 @@
 import type { ExtensionApiAddOn } from "#extension-api/add-on.ts";
 import { groups } from "#extension-api/groups.ts";
-import { addResultsRoutes } from "#extension-api/results/routes.ts";
+import { addResultsRoutes } from "./routes/routes.ts";
 
 export default {
   create: ({ clientWithArchive: client, clock, link }) => ({

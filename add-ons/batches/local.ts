@@ -1,7 +1,7 @@
 import { resultsPath, resultsRoot } from "#api/batches/results-api.ts";
 import { groups } from "#extension-api/groups.ts";
-import { relayResults } from "#extension-api/results/relay.ts";
 import type { LocalAddOn } from "../local.ts";
+import { relayResults } from "./routes/relay.ts";
 
 export default (async ({ clientWithArchive: client, clock, link }) => ({
   apis: {

@@ -1,7 +1,7 @@
 import type { Batch } from "#api/kinds/batch.ts";
-import { checkBatch, checkChunkOwner } from "#webhook/batch.ts";
 import { onCreate, type WebhookAddOn } from "#webhook/check.ts";
 import { checkLostInputs } from "#webhook/lost-artifacts.ts";
+import { checkBatch, checkChunkOwner } from "./admission.ts";
 
 export default {
   checks: { Batch: onCreate<Batch>(checkBatch, checkLostInputs) },

@@ -1,7 +1,7 @@
 import type { GatewayAddOn } from "#gateway/add-on.ts";
-import { e2bFlagNames, e2bFlags } from "#gateway/e2b/flags.ts";
-import { startE2bServer } from "#gateway/e2b/start.ts";
 import type { HttpServer } from "#process/http-server.ts";
+import { e2bFlagNames, e2bFlags } from "./routes/flags.ts";
+import { startE2bServer } from "./routes/start.ts";
 
 export default {
   flagNames: e2bFlagNames,

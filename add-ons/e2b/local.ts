@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
-import type { SandboxSettings } from "#gateway/e2b/sandbox.ts";
-import { serveE2b } from "#gateway/e2b/server.ts";
 import type { LocalAddOn } from "../local.ts";
+import type { SandboxSettings } from "./routes/sandbox.ts";
+import { serveE2b } from "./routes/server.ts";
 
 /**
  * A Runtime without `isolatedPods` may allow only one isolated Pod. The machine's users can reach all ports directly

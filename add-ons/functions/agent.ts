@@ -1,6 +1,6 @@
 import type { AgentAddOn } from "#runtime/agent/add-on.ts";
-import { serveCall } from "#runtime/agent/functions/call-route.ts";
-import { functionMode, functionOf } from "#runtime/agent/functions/create.ts";
+import { serveCall } from "./agent/call-route.ts";
+import { functionMode, functionOf } from "./agent/create.ts";
 
 export default {
   createMode(context, attempt, workers) {

@@ -1,7 +1,7 @@
 import type { ExtensionApiAddOn } from "#extension-api/add-on.ts";
-import { withPastReplicas } from "#extension-api/functions/past-replicas.ts";
-import { functionApi } from "#extension-api/functions/routes.ts";
-import { FunctionRouter } from "#serving/functions/router.ts";
+import { FunctionRouter } from "./router/router.ts";
+import { withPastReplicas } from "./routes/past-replicas.ts";
+import { functionApi } from "./routes/routes.ts";
 
 export default {
   create(deps) {

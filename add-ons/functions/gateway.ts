@@ -1,7 +1,7 @@
 import type { GatewayAddOn, GatewayRoutes } from "#gateway/add-on.ts";
-import { addFunctionManagementRoutes } from "#gateway/function-management/routes.ts";
-import { FunctionRouter } from "#serving/functions/router.ts";
-import { addFunctionRoutes } from "#serving/functions/routes.ts";
+import { FunctionRouter } from "./router/router.ts";
+import { addFunctionRoutes } from "./router/routes.ts";
+import { addFunctionManagementRoutes } from "./routes/management.ts";
 
 export const functionRoutes =
   (router: FunctionRouter): GatewayRoutes =>

@@ -1,12 +1,12 @@
 import { functionsRoot } from "#api/functions/api.ts";
 import { demandRef } from "#api/functions/demand.ts";
-import { withPastReplicas } from "#extension-api/functions/past-replicas.ts";
-import { functionApi } from "#extension-api/functions/routes.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
-import { FunctionRouter, metricsRef } from "#serving/functions/router.ts";
 import type { LocalAddOn } from "../local.ts";
 import { functionRoutes } from "./gateway.ts";
+import { FunctionRouter, metricsRef } from "./router/router.ts";
+import { withPastReplicas } from "./routes/past-replicas.ts";
+import { functionApi } from "./routes/routes.ts";
 
 /** The API server and the gateway of a local cluster share one router. */
 export default (async (deps, cleanup) => {

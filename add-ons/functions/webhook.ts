@@ -1,5 +1,5 @@
 import { onCreate, type WebhookAddOn } from "#webhook/check.ts";
-import { checkFunction, checkNameClash, checkReplicaOwner } from "#webhook/function.ts";
+import { checkFunction, checkNameClash, checkReplicaOwner } from "./admission.ts";
 
 export default {
   checks: { Function: checkFunction, Run: onCreate(checkNameClash) },

@@ -1,4 +1,4 @@
 import { containerEnvironment } from "#runtime/injector/kept-variables.ts";
-import { main } from "#workflows/github/runner/system/main.ts";
+import { main } from "./runner/system/main.ts";
 
 export default (args: readonly string[]): Promise<void> => main(args, containerEnvironment(process.env));

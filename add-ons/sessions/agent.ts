@@ -1,7 +1,7 @@
 import type { AgentAddOn } from "#runtime/agent/add-on.ts";
-import { PortTunnels } from "#runtime/agent/ports/port-tunnels.ts";
-import { sessionMode } from "#runtime/agent/sessions/session-mode.ts";
-import { linkSessionRoot } from "#runtime/agent/sessions/stable-root.ts";
+import { PortTunnels } from "./agent/port-tunnels.ts";
+import { sessionMode } from "./agent/session-mode.ts";
+import { linkSessionRoot } from "./agent/stable-root.ts";
 
 export default {
   createMode(context, attempt) {

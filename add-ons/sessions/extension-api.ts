@@ -1,9 +1,9 @@
 import { portSiteFlagNames, portSiteFlags } from "#agent-link/port-flags.ts";
-import { SessionRelay } from "#agent-link/session-relay.ts";
 import type { ExtensionApiAddOn } from "#extension-api/add-on.ts";
-import { addPortUrlRoute, addSessionRoutes } from "#extension-api/server/session-routes.ts";
 import { single } from "#process/metrics.ts";
 import { AccessControl } from "#serving/access/access.ts";
+import { addPortUrlRoute, addSessionRoutes } from "./routes/api-routes.ts";
+import { SessionRelay } from "./routes/session-relay.ts";
 
 export default {
   flagNames: portSiteFlagNames,

@@ -1,10 +1,10 @@
 import type { PortSite } from "#agent-link/port-urls.ts";
-import { SessionRelay } from "#agent-link/session-relay.ts";
 import type { GatewayAddOn, GatewayRoutes } from "#gateway/add-on.ts";
-import { portServerFlagNames, portServerFlags } from "#gateway/ports/flags.ts";
-import { addPortRoutes } from "#gateway/ports/routes.ts";
-import { startPortServer } from "#gateway/ports/start.ts";
-import { addSessionRoutes } from "#gateway/sessions/routes.ts";
+import { portServerFlagNames, portServerFlags } from "./ports/flags.ts";
+import { addPortRoutes } from "./ports/routes.ts";
+import { startPortServer } from "./ports/start.ts";
+import { addSessionRoutes } from "./routes/gateway-routes.ts";
+import { SessionRelay } from "./routes/session-relay.ts";
 
 /** @param portSite undefined if port URLs are off */
 export const sessionRoutes =

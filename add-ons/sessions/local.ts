@@ -1,13 +1,13 @@
 import { createHmac } from "node:crypto";
 import { issuePortUrl } from "#agent-link/port-urls.ts";
-import { SessionRelay } from "#agent-link/session-relay.ts";
 import { anyWorkspace } from "#agent-link/session-workspace.ts";
 import { sessionsRoot, sessionsVersion } from "#api/sessions/api.ts";
 import { groups } from "#extension-api/groups.ts";
-import { servePorts } from "#gateway/ports/server.ts";
 import type { LocalAddOn } from "../local.ts";
 import { sessionRoutes } from "./gateway.ts";
-import { sessionUpgrades } from "./local-upgrades.ts";
+import { servePorts } from "./ports/server.ts";
+import { sessionUpgrades } from "./routes/local-upgrades.ts";
+import { SessionRelay } from "./routes/session-relay.ts";
 
 const portUrlPath = new RegExp(
   `^${sessionsRoot}/${sessionsVersion}/namespaces/([a-z0-9-]+)/runs/([a-z0-9.-]+)/session/ports/([^/]+)$`,

@@ -1,4 +1,4 @@
 import { onCreate, type WebhookAddOn } from "#webhook/check.ts";
-import { checkSnapshot } from "#webhook/session-snapshot.ts";
+import { checkSnapshot } from "./admission.ts";
 
 export default { checks: { Run: onCreate(checkSnapshot) } } satisfies WebhookAddOn;

@@ -2,7 +2,7 @@
  * Replaces the entry points of the agent and the executor in the compiled programs. Every new Pod starts both, so each
  * has a separate build with bytecode (see scripts/build/pod-programs.ts).
  */
-import { chunkLoader } from "../../workflows/github/runner/system/code-cache.ts";
+import { chunkLoader } from "../../system/code-cache.ts";
 
 type Start = (args: readonly string[]) => Promise<void>;
 

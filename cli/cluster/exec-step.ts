@@ -1,4 +1,6 @@
 /** Finds the step of a job that `krt workflow exec` imitates, and copies the settings of its Run. */
+
+import { enterStep, findRequest } from "#add-ons/github/runner/launch.ts";
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
@@ -11,7 +13,6 @@ import { holdsRuns } from "#api/workspaces/save.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { hasFailed } from "#sdk/workflows/failures.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
-import { enterStep, findRequest } from "#workflows/github/runner/launch.ts";
 import type { ClusterContext } from "./context.ts";
 
 export interface ExecTarget {

@@ -1,5 +1,5 @@
+import { excludedByFilter } from "#add-ons/github/plan/placement.ts";
 import { loadDialects } from "#add-ons/index.ts";
-import { excludedByFilter } from "#workflows/github/plan/placement.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { member } from "../manifests/members.ts";

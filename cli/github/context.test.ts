@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Triggers } from "#workflows/github/file/model.ts";
+import type { Triggers } from "#add-ons/github/file/model.ts";
 import { githubContext } from "./context.ts";
 import { hostingOf } from "./payload.ts";
 

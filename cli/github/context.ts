@@ -1,7 +1,7 @@
 /** Chooses the event of a run, and derives the `github` context from its payload, so that the two always agree. */
 
+import type { Triggers } from "#add-ons/github/file/model.ts";
 import { listed, type YamlMap } from "#workflows/compile/written-values.ts";
-import type { Triggers } from "#workflows/github/file/model.ts";
 import type { Repository } from "../environment.ts";
 import { member } from "../manifests/members.ts";
 import type { GithubOptions } from "./options.ts";

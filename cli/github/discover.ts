@@ -1,6 +1,6 @@
 /** Finds the workflows that `krt local run` runs when it is given no file. */
 import { relative } from "node:path";
-import { parseWorkflow } from "#workflows/github/file/parse.ts";
+import { parseWorkflow } from "#add-ons/github/file/parse.ts";
 import type { InputFiles } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { readPath } from "../manifests/read-text.ts";

@@ -1,5 +1,12 @@
 /** Predicts what the controller does with each job, with the controller's own rules, assuming that no job fails. */
 
+import { conditionSource, evaluateIf, expressionsIn, parseSource } from "#add-ons/github/expression.ts";
+import { callArguments } from "#add-ons/github/plan/call.ts";
+import { withDialect } from "#add-ons/github/plan/dialect.ts";
+import { isKnownEarly, mayHold } from "#add-ons/github/plan/early.ts";
+import { checkEnvironment, environmentNameOf } from "#add-ons/github/plan/environment.ts";
+import { excludedByFilter, noRunnerMessage, placementOf } from "#add-ons/github/plan/placement.ts";
+import { type GithubValues, githubValues } from "#add-ons/github/plan/run-values.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -7,13 +14,6 @@ import { isObject } from "#util/json.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { listed, type YamlMap } from "#workflows/compile/written-values.ts";
 import { callsStatusFunction, usageOf } from "#workflows/expressions/usage.ts";
-import { conditionSource, evaluateIf, expressionsIn, parseSource } from "#workflows/github/expression.ts";
-import { callArguments } from "#workflows/github/plan/call.ts";
-import { withDialect } from "#workflows/github/plan/dialect.ts";
-import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
-import { checkEnvironment, environmentNameOf } from "#workflows/github/plan/environment.ts";
-import { excludedByFilter, noRunnerMessage, placementOf } from "#workflows/github/plan/placement.ts";
-import { type GithubValues, githubValues } from "#workflows/github/plan/run-values.ts";
 import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
 import { instancesOf } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, Templates } from "#workflows/plan.ts";

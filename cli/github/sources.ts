@@ -1,8 +1,9 @@
 /** Reads the actions and the called workflows that a GitHub workflow uses, from its own repository and from others. */
+
+import type { ActionDefinition, GithubWorkflow } from "#add-ons/github/file/model.ts";
+import { parseAction } from "#add-ons/github/file/parse.ts";
+import { type Origin, originOf, parseReference, usedActions } from "#add-ons/github/file/references.ts";
 import { decodeText } from "#util/text-file.ts";
-import type { ActionDefinition, GithubWorkflow } from "#workflows/github/file/model.ts";
-import { parseAction } from "#workflows/github/file/parse.ts";
-import { type Origin, originOf, parseReference, usedActions } from "#workflows/github/file/references.ts";
 import type { Download, InputFiles } from "../environment.ts";
 
 /**

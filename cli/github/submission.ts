@@ -1,10 +1,10 @@
 /** Moves the event and the commit from the Workflows to their runs, where searches find them and all calls share them. */
 
+import { overrideValue } from "#add-ons/github/plan/run-values.ts";
 import { importedFrom } from "#api/github/repository.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
-import { overrideValue } from "#workflows/github/plan/run-values.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { Execution, Plan } from "../manifests/plan.ts";

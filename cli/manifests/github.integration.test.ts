@@ -8,7 +8,7 @@ import { fakeEnvironment, fakeFiles } from "../testing/fake-environment.ts";
 import { formatProblems } from "./problem.ts";
 import { parseFiles } from "./read.ts";
 
-const fixtures = new URL("../../workflows/github/fixtures/", import.meta.url);
+const fixtures = new URL("../../add-ons/github/fixtures/", import.meta.url);
 const names = readdirSync(fixtures);
 
 /** Actions that the workflows use and that are not built in, in the shape of real ones. */

@@ -1,17 +1,17 @@
 /** Reads GitHub workflow files, and the workflows that they call, as Workflows. */
 
 import { basename, isAbsolute, relative, resolve, sep } from "node:path";
+import { type ConvertedWorkflow, convertWorkflow } from "#add-ons/github/file/convert.ts";
+import type { Finding, GithubWorkflow } from "#add-ons/github/file/model.ts";
+import { type ParsedWorkflow, parseWorkflow } from "#add-ons/github/file/parse.ts";
+import { calledWorkflows, type Origin, originOf, parseReference } from "#add-ons/github/file/references.ts";
+import { githubToken } from "#add-ons/github/plan/secrets.ts";
 import { loadDialects } from "#add-ons/index.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isInside } from "#util/paths.ts";
-import { type ConvertedWorkflow, convertWorkflow } from "#workflows/github/file/convert.ts";
-import type { Finding, GithubWorkflow } from "#workflows/github/file/model.ts";
-import { type ParsedWorkflow, parseWorkflow } from "#workflows/github/file/parse.ts";
-import { calledWorkflows, type Origin, originOf, parseReference } from "#workflows/github/file/references.ts";
-import { githubToken } from "#workflows/github/plan/secrets.ts";
 import { suggestion } from "../closest.ts";
 import type { InputFiles, Repository } from "../environment.ts";
 import { CliError } from "../errors.ts";

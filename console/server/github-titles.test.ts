@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { importGithub } from "#add-ons/github/testing/import-github.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { importGithub } from "#workflows/testing/github.ts";
 import { withGithubValues } from "./github-titles.ts";
 
 const title = "Test ${{ matrix.n }} on ${{ github.ref }}";

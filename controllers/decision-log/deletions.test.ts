@@ -51,6 +51,8 @@ test("a deletion that is repeated before the watch reports it is logged once", a
 
 test("the controllers delete objects only through the function that logs the reason", async () => {
   const deletion = /\.delete\([^;]*\bpreconditions\b|\.of\(\w+\)\.delete\(|[cC]lient\.delete\(/;
-  const files = [...(await sourcesOf("controllers"))].filter(([, text]) => deletion.test(text)).map(([file]) => file);
+  const files = [...(await sourcesOf("controllers", "add-ons/*/controller"))]
+    .filter(([, text]) => deletion.test(text))
+    .map(([file]) => file);
   expect(files).toEqual([expect.stringContaining("decision-log/deletions.ts")]);
 });

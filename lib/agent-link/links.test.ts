@@ -8,6 +8,7 @@ import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { loadAddOns } from "#add-ons/index.ts";
+import { SessionRelay } from "#add-ons/sessions/routes/session-relay.ts";
 import { sessionProtocol } from "#api/sessions/api.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#clients/client.ts";
@@ -25,7 +26,6 @@ import { callerKeys, publishKey } from "./caller-keys.ts";
 import { getOver } from "./http-over.ts";
 import { tlsLink } from "./links.ts";
 import { type CallerName, callerNames } from "./port.ts";
-import { SessionRelay } from "./session-relay.ts";
 
 const installation = { namespace: "default", name: "k" };
 const pod = { namespace: "default", name: "p", uid: "p-uid" };

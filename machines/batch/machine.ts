@@ -115,7 +115,7 @@ const retry = base.createStateConfig({
   },
 });
 
-/** The life of a Batch. While it is running, a planner divides its items into chunks (`controllers/batch/plan.ts`). */
+/** The life of a Batch. While it is running, a planner divides its items into chunks (`add-ons/batches/controller/plan.ts`). */
 export const batchMachine = base.createMachine({
   id: "batch",
   description: "A Batch, which runs one program for each of its items. It ends only when none of its chunks is active.",

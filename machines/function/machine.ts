@@ -47,7 +47,7 @@ const terminate = {
 
 /**
  * The rollout of a Function's latest revision. In each state, a planner decides which replicas to start and retire
- * (`controllers/function/plan.ts`).
+ * (`add-ons/functions/controller/plan.ts`).
  */
 export const functionMachine = base.createMachine({
   id: "function",

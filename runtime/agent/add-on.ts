@@ -6,9 +6,9 @@ import type { Logger } from "#system/ports.ts";
 import type { Attempt, AttemptContext } from "./attempts/attempt.ts";
 import type { RunMode } from "./attempts/run-mode.ts";
 import type { AgentFlags } from "./flags.ts";
-import type { WorkerPort } from "./functions/worker-port.ts";
 import type { Service } from "./services/service.ts";
 import type { StoreRoute } from "./services/store-route.ts";
+import type { WorkerPort } from "./workers/worker-port.ts";
 
 /** What an add-on contributes to the agent. */
 export interface AgentAddOn {

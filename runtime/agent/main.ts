@@ -31,7 +31,6 @@ import { CacheKeeper } from "./caches/cache-keeper.ts";
 import { findChanges } from "./dependencies/find-changes.ts";
 import { createDrain } from "./drain.ts";
 import { type AgentFlags, parseFlags } from "./flags.ts";
-import { listenForWorkers, maxAnswerBytes } from "./functions/worker-port.ts";
 import { TokenIssuer } from "./identity/token-issuer.ts";
 import { LogKeeper } from "./logs/log-keeper.ts";
 import { agentRoutes } from "./probes.ts";
@@ -39,6 +38,7 @@ import { SourceReads } from "./reads/source-reads.ts";
 import { reportConfinement } from "./report-confinement.ts";
 import { openServices } from "./services/open-services.ts";
 import { MachinePython } from "./tasks/machine-python.ts";
+import { listenForWorkers, maxAnswerBytes } from "./workers/worker-port.ts";
 
 /** Part of the 30 seconds between the end of a drain and SIGKILL. The executor uses a few of those seconds first. */
 const finalReportMs = 20_000;

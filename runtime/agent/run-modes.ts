@@ -1,9 +1,9 @@
 import type { AgentAddOn } from "./add-on.ts";
 import type { CreateRunMode, RunMode } from "./attempts/run-mode.ts";
-import type { WorkerPort } from "./functions/worker-port.ts";
 import { compareInputsMode } from "./tasks/compare-inputs-mode.ts";
 import { storeSourceMode } from "./tasks/store-source-mode.ts";
 import { taskMode } from "./tasks/task-mode.ts";
+import type { WorkerPort } from "./workers/worker-port.ts";
 
 export interface RunModeDeps {
   /** The port that the workers of handlers connect to. */

@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
-import { cachePath, compile } from "#workflows/github/runner/system/code-cache.ts";
+import { cachePath, compile } from "#system/code-cache.ts";
 
 for (const file of process.argv.slice(2)) {
   // By default, V8 compiles a function only when it is first called.

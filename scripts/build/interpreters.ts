@@ -1,6 +1,6 @@
 /** Embeds the programs of the code interpreters in the compiled agent. */
 import type { Plugin } from "rolldown";
-import { programPaths, readProgram } from "#runtime/agent/interpreters/program-files.ts";
+import { programPaths, readProgram } from "#add-ons/sessions/agent/interpreters/program-files.ts";
 
 /** Replaces the adapter that reads the files with their contents. */
 export function embeddedInterpreters(): Plugin {

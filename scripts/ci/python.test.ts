@@ -5,6 +5,6 @@ const [, exempt = ""] = /^\[mypy-(.+)\]\n(?:disallow_.+\n)+/m.exec(readFileSync(
 
 // A new module with the same name would inherit a forgotten exemption.
 test.each(exempt.split(","))("the module %s still needs its exemption in mypy.ini", (name) => {
-  const sources = globSync(`runtime/agent/*/programs/${name}.py`).map((file) => readFileSync(file, "utf8"));
+  const sources = globSync(`{runtime,add-ons/*}/agent/*/programs/${name}.py`).map((file) => readFileSync(file, "utf8"));
   expect(sources).toEqual([expect.stringMatching(/^ *(async )?def .*\):$/m)]);
 });

@@ -44,7 +44,8 @@ const savedWorkspaces = [
  * components.
  */
 const agentProtocol = [
-  "{api,runtime,lib/agent-link,lib/serving,extension-api,workflows/github/runner,workflows/step-runner}/**",
+  "{api,runtime,lib/agent-link,lib/serving,extension-api,workflows/step-runner}/**",
+  "add-ons/{sessions,functions,batches,github/runner,github/controller}/**",
   "controllers/{scheduler,run-recovery,workflow-run}/**",
   "{workflows/actions,clients}/**",
 ];
@@ -53,7 +54,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   slow: {
     tests: [compiledPrograms, "test/extended/*.test.ts", "**/*.extended.test.ts"],
     subject: [
-      "{controllers,lib/stores,local,machines,runtime,workflows}/**",
+      "{add-ons,controllers,lib/stores,local,machines,runtime,workflows}/**",
       "scripts/generate*",
       "charts/*/monitoring/*",
     ],
@@ -61,13 +62,16 @@ export const suites: Readonly<Record<string, Suite>> = {
   fuzz: {
     tests: ["scripts/fuzz.ts", "test/fuzz/**"],
     subject: [
-      "{api,extension-api,gateway,kube,clients,lib,local,runtime,system,util,webhook,workflows}/**",
+      "{add-ons,api,extension-api,gateway,kube,clients,lib,local,runtime,system,util,webhook,workflows}/**",
       "cli/manifests/**",
     ],
   },
   model: {
     tests: ["test/model/**"],
-    subject: ["{machines,controllers,runtime/agent,workflows/actions,workflows/retry}/**"],
+    subject: [
+      "add-ons/*/{agent,controller}/**",
+      "{machines,controllers,runtime/agent,workflows/actions,workflows/retry}/**",
+    ],
   },
   mutation: { tests: ["test/model/**"], subject: ["machines/**", "scripts/{mutation,statecharts-diff}{.ts,/**}"] },
   installations: {
@@ -78,7 +82,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     tests: [compiledPrograms, "test/extended/local/**", "test/clients/**"],
     subject: [
       "{api,cli,console,controllers,examples,extension-api,gateway,kube,clients,lib,local,runtime,sdk,system,util}/**",
-      "{machines,webhook,workflows}/**",
+      "{add-ons,machines,webhook,workflows}/**",
       "docs/{concepts,getting-started,operations,reference,tasks}/**",
       "README.md",
     ],
@@ -87,9 +91,9 @@ export const suites: Readonly<Record<string, Suite>> = {
     ["test/{e2e/install,extended/disruption}/**", "test/extended/cluster/short-chaos*"],
     [
       ...recovery,
-      "{controllers,crds,extension-api,gateway,machines,webhook,workflows}/**",
+      "{add-ons,controllers,crds,extension-api,gateway,machines,webhook,workflows}/**",
       "{cli/doctor,console/server,docs/tasks,lib/agent-link,lib/serving,lib/tls,test/e2b}/**",
-      "runtime/agent/{attempts,batches,ports,services,sessions}/**",
+      "runtime/agent/{attempts,services}/**",
     ],
   ),
   ...clusterSuite("nodes", ...draining, "controllers/workflow-run/job/unready-pod.ts"),
@@ -114,16 +118,26 @@ export const suites: Readonly<Record<string, Suite>> = {
   ),
   ...clusterSuite("shared-nodes", "controllers/{runtime-pool,scheduler}/**"),
   ...clusterSuite("long-logs", "{runtime,runtime/agent,sdk/typescript}/logs/**", "extension-api/*logs/**"),
-  ...clusterSuite("power-failure", ...recovery, "controllers/{runtime-pool,run-recovery}/**", "lib/agent-link/**"),
+  ...clusterSuite(
+    "power-failure",
+    ...recovery,
+    "add-ons/sessions/routes/session-relay.ts",
+    "controllers/{runtime-pool,run-recovery}/**",
+    "lib/agent-link/**",
+  ),
   ...clusterSuite("api-outage", ...recovery, "runtime/agent/retry.ts"),
-  ...clusterSuite("gvisor", "{runtime,lib/files,controllers/runtime-pool}/**"),
-  ...clusterSuite("clients", "{sdk,gateway,extension-api,lib/serving,test/clients}/**"),
-  ...clusterSuite("functions", "**/{function,functions}/**", "runtime/agent/{drain.ts,services/**}"),
+  ...clusterSuite("gvisor", "{add-ons/*/agent,runtime,lib/files,controllers/runtime-pool}/**"),
+  ...clusterSuite(
+    "clients",
+    "add-ons/{sessions,functions,batches,e2b}/**",
+    "{sdk,gateway,extension-api,lib/serving,test/clients}/**",
+  ),
+  ...clusterSuite("functions", "**/{function,functions}/**", "runtime/agent/{drain.ts,services/**,workers/**}"),
   ...clusterSuite(
     "add-ons",
     ...draining,
-    "{gateway/e2b,controllers/function,controllers/batch}/**",
-    "runtime/agent/{sessions,services,storage}/**",
+    "add-ons/{e2b,functions/controller,batches/controller,sessions/agent}/**",
+    "runtime/agent/{services,storage}/**",
   ),
   ...clusterSuite(
     "webhooks",
@@ -144,7 +158,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     ".dockerignore",
     "docs/{operations/installation,tasks/install,tasks/kind,development/run-from-checkout}.md",
   ),
-  ...clusterSuite("ci-image", "workflows/github/{builtin,runner}/**", "test/cluster/services/*"),
+  ...clusterSuite("ci-image", "system/code-cache.ts", "add-ons/github/{builtin,runner}/**", "test/cluster/services/*"),
   ...clusterSuite(
     "nightly",
     "{cli/backfill,cli/doctor,lib/stores/s3,workflows/schedules}/**",
@@ -171,5 +185,9 @@ export const suites: Readonly<Record<string, Suite>> = {
     "controllers/{retention,workflow-schedule}/**",
     "test/support/month/**",
   ),
-  ...clusterSuite("soak", "{kube,clients,lib/agent-link,system,controllers/scheduler}/**"),
+  ...clusterSuite(
+    "soak",
+    "add-ons/sessions/routes/session-relay.ts",
+    "{kube,clients,lib/agent-link,system,controllers/scheduler}/**",
+  ),
 };

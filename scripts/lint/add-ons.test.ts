@@ -1,38 +1,25 @@
-import { globSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { addOns, assembly, checkAddOns } from "./add-ons.ts";
+import { checkAddOns } from "./add-ons.ts";
 
-const core = "controllers/scheduler/example.ts";
-const batchImport = 'import { a } from "#controllers/batch/controller.ts";';
+const batchImport = 'import { a } from "#add-ons/batches/controller/plan.ts";';
 
 test.each([
-  [batchImport, "batches add-on (controllers/batch/controller.ts)"],
-  ['import type { A } from "../function/index.ts";', "functions add-on (controllers/function/index.ts)"],
-  ['export { a } from "#sdk/sessions/open.ts";', "sessions add-on (sdk/typescript/sessions/open.ts)"],
-  ['await import("#workflows/github/expression.ts");', "github add-on (workflows/github/expression.ts)"],
-])("rejects %s in the core", (source, message) => {
-  expect(checkAddOns(core, `\n${source}`)).toEqual([
-    { file: core, line: 2, message: expect.stringContaining(message) },
-  ]);
+  ["local/example.ts", batchImport, "batches add-on (add-ons/batches/controller/plan.ts)"],
+  ["add-ons/e2b/example.ts", 'import type { A } from "../sessions/local.ts";', "sessions add-on"],
+  ["add-ons/local.ts", 'export { a } from "./functions/local.ts";', "functions add-on"],
+  ["console/server/example.ts", 'await import("#add-ons/github/expression.ts");', "github add-on"],
+])("%s may not contain %s", (file, source, message) => {
+  expect(checkAddOns(file, `\n${source}`)).toEqual([{ file, line: 2, message: expect.stringContaining(message) }]);
 });
 
 test.each([
-  ["the API", core, 'import { Batch } from "#api/kinds/batch.ts";'],
-  ["a core file with a similar name", core, 'import { a } from "#workflows/expressions/functions.ts";'],
-  ["a comment", core, `// ${batchImport}`],
-  ["an assembly file", "add-ons/index.ts", batchImport],
-  ["another add-on", "controllers/function/example.ts", batchImport],
-  ["a test", "controllers/scheduler/example.test.ts", batchImport],
+  ["the API", "local/example.ts", 'import { Batch } from "#api/kinds/batch.ts";'],
+  ["the loader", "local/example.ts", 'import { loadAddOns } from "#add-ons/index.ts";'],
+  ["a comment", "local/example.ts", `// ${batchImport}`],
+  ["the list of add-ons", "add-ons/index.ts", batchImport],
+  ["the same add-on", "add-ons/batches/example.ts", batchImport],
+  ["krt", "cli/batches/example.ts", batchImport],
+  ["a test", "local/example.test.ts", batchImport],
 ])("allows %s", (_, file, source) => {
   expect(checkAddOns(file, source)).toEqual([]);
-});
-
-test("every listed path exists", () => {
-  const paths = Object.values(addOns).flat();
-  expect(paths.filter((path) => globSync(`${path}*`).length === 0)).toEqual([]);
-});
-
-test("every assembly file imports an add-on", () => {
-  const unused = assembly.filter((file) => checkAddOns(`${file}.unlisted.ts`, readFileSync(file, "utf8")).length === 0);
-  expect(unused).toEqual([]);
 });

@@ -1,8 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import manifest from "../../package.json" with { type: "json" };
-import { adapters, check, layerOf, layers, performsIo } from "./architecture.ts";
+import { adapters, check, layers, performsIo, pointsUpward } from "./architecture.ts";
 
 const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "an import against the layer order is rejected": {
@@ -71,18 +70,19 @@ test("the whole project follows the rules", () => {
   expect(files.flatMap((file) => check(file, readFileSync(file, "utf8")))).toEqual([]);
 });
 
-test("no two top-level folders may import each other", () => {
-  const folders = Object.values(manifest.imports).map((pattern) => pattern.slice("./".length, -1));
-  const topLevel = new Map(folders.map((folder) => [layerOf(folder), folder.split("/")[0]]));
-  const imports = Object.entries(layers).flatMap(([layer, below]) =>
-    below.map((other) => ({ from: topLevel.get(layer), to: topLevel.get(other) })),
-  );
+test("no layer is allowed to import upward", () => {
+  const allowed = Object.entries(layers).flatMap(([layer, below]) => below.map((other) => [layer, other] as const));
+  expect(allowed.filter(([layer, other]) => pointsUpward(layer, other))).toEqual([]);
+});
 
-  const mutual = imports.filter(
-    ({ from, to }) => from !== to && imports.some((other) => other.from === to && other.to === from),
-  );
-
-  expect(mutual).toEqual([]);
+test.each([
+  ["gateway", "add-ons", true],
+  ["add-ons", "apiserver", true],
+  ["webhook", "controllers", true],
+  ["add-ons", "gateway", false],
+  ["stores", "files", false],
+])("an import from %s to %s points upward: %s", (layer, target, want) => {
+  expect(pointsUpward(layer, target)).toBe(want);
 });
 
 test("every adapter in the list exists", () => {

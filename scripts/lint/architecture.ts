@@ -5,6 +5,23 @@
 import { posix } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 
+/** The top-level folders, from the bottom to the top. A folder can import only from earlier rows. */
+const levels: readonly (readonly string[])[] = [
+  ["util"],
+  ["api", "system"],
+  ["machines"],
+  ["kube"],
+  ["clients"],
+  ["workflows"],
+  ["lib"],
+  ["sdk"],
+  ["controllers", "runtime", "webhook", "extension-api", "gateway"],
+  ["add-ons"],
+  ["local"],
+  ["console"],
+  ["cli"],
+];
+
 /** The layers that the cluster's components and the SDK build on. */
 const libraries = ["api", "machines", "system", "kube", "clients", "process", "tls", "files", "stores", "workflows"];
 
@@ -64,7 +81,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
 /** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
 const hosts: Readonly<Record<string, readonly string[]>> = {
   // GitHub's parser does not export its schema.
-  "workflows/github/file/github-parser.ts": ["node_modules"],
+  "add-ons/github/file/github-parser.ts": ["node_modules"],
   "cli/local/": ["local"],
   "cli/system/machine.ts": ["local"],
   "cli/system/state-directories.ts": ["local"],
@@ -90,6 +107,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 /** Files that may have side effects. A trailing `/` denotes a folder. All other files must use a port. */
 export const adapters: readonly string[] = [
   "system/clock.ts",
+  "system/code-cache.ts",
   "system/random.ts",
   "system/read-limited.ts",
   "system/testing/virtual-clock.ts",
@@ -158,17 +176,17 @@ export const adapters: readonly string[] = [
   "runtime/source/run-git.ts",
   "runtime/source/system-git.ts",
   "runtime/agent/artifacts/artifact-route.ts",
-  "runtime/agent/functions/call-route.ts",
+  "add-ons/functions/agent/call-route.ts",
   "runtime/agent/artifacts/collection-marks.ts",
-  "runtime/agent/functions/worker-port.ts",
-  "runtime/agent/interpreters/program-files.ts",
+  "runtime/agent/workers/worker-port.ts",
+  "add-ons/sessions/agent/interpreters/program-files.ts",
   "runtime/agent/listen.ts",
-  "runtime/agent/sessions/stable-root.ts",
+  "add-ons/sessions/agent/stable-root.ts",
   "runtime/agent/services/service-port.ts",
   "workflows/testing/",
-  "workflows/github/builtin/",
-  "workflows/github/runner/system/",
-  "workflows/github/runner/testing/",
+  "add-ons/github/builtin/",
+  "add-ons/github/runner/system/",
+  "add-ons/github/runner/testing/",
   "sdk/typescript/artifacts/allowed-mode.ts",
   "sdk/typescript/artifacts/download-files.ts",
   "lib/agent-link/http-over.ts",
@@ -196,15 +214,15 @@ export const adapters: readonly string[] = [
   "sdk/typescript/gateway/gateway.ts",
   "sdk/typescript/gateway/system-cas.ts",
   "extension-api/server/https-server.ts",
-  "gateway/e2b/connections.ts",
-  "gateway/e2b/exchange.ts",
-  "gateway/e2b/server.ts",
-  "lib/serving/functions/agent-pools.ts",
+  "add-ons/e2b/routes/connections.ts",
+  "add-ons/e2b/routes/exchange.ts",
+  "add-ons/e2b/routes/server.ts",
+  "add-ons/functions/router/agent-pools.ts",
   "gateway/ports/connections.ts",
   "gateway/ports/listener.ts",
   "gateway/ports/proxy.ts",
-  "gateway/ports/server.ts",
-  "runtime/agent/ports/port-tunnels.ts",
+  "add-ons/sessions/ports/server.ts",
+  "add-ons/sessions/agent/port-tunnels.ts",
   "sdk/typescript/sessions/port-forward.ts",
   "lib/agent-link/port-flags.ts",
   "gateway/server.ts",
@@ -227,13 +245,13 @@ export const adapters: readonly string[] = [
   "local/node/linked-volumes.ts",
   "local/state/files.ts",
   "lib/agent-link/links.ts",
-  "lib/agent-link/session-relay.ts",
+  "add-ons/sessions/routes/session-relay.ts",
   "lib/process/route-upgrades.ts",
   "runtime/agent/services/pod-key.ts",
   "runtime/logs/spool.ts",
   "runtime/agent/logs/kept-log-route.ts",
   "runtime/agent/logs/replica-page-route.ts",
-  "lib/serving/functions/forward-response.ts",
+  "add-ons/functions/router/forward-response.ts",
   "lib/serving/access/credentials.ts",
   "runtime/agent/attempts/isolated-pod.ts",
   "lib/files/disk.ts",
@@ -335,7 +353,8 @@ export function check(file: string, text: string): Finding[] {
   for (const { name, line } of importsOf(source)) {
     const target = targetLayer(file, name);
     if (target !== undefined) {
-      if (target !== layer && !allowed.includes(target)) find(line, `${layer} must not import ${target} (${name})`);
+      const isAllowed = target === layer || (allowed.includes(target) && !pointsUpward(layer, target));
+      if (!isAllowed) find(line, `${layer} must not import ${target} (${name})`);
 
       continue;
     }
@@ -377,6 +396,15 @@ function targetLayer(file: string, name: string): string | undefined {
 const folders = Object.entries(manifest.imports)
   .map(([alias, path]) => ({ layer: alias.slice(1, -2), folder: path.slice(2, -1) }))
   .sort((a, b) => b.folder.length - a.folder.length);
+
+const topFolderOf = (layer: string) => folders.find((each) => each.layer === layer)?.folder.split("/")[0] ?? layer;
+const levelOf = (folder: string) => levels.findIndex((level) => level.includes(folder));
+
+/** Whether an import from one layer to another leaves its top-level folder, and does not lead to a lower one. */
+export function pointsUpward(layer: string, target: string): boolean {
+  const [from, to] = [topFolderOf(layer), topFolderOf(target)];
+  return from !== to && levelOf(to) >= levelOf(from);
+}
 
 /** The layer that a file belongs to, or its top-level folder if it is in none. */
 export const layerOf = (file: string): string =>

@@ -3,7 +3,7 @@ import { type ESTree, parseSync, Visitor } from "rolldown/utils";
 import type { Finding } from "./architecture.ts";
 
 /** The code that can write a status. Other code builds objects with a phase only to select or display them. */
-const writers = /^(controllers|machines|runtime)\//;
+const writers = /^(controllers|machines|runtime|add-ons\/[^/]+\/(agent|controller))\//;
 const exempt = /\.test\.ts$|\/testing\/|^machines\/lib\//;
 
 const initialPhases: ReadonlySet<string> = new Set(["Pending", "Waiting"]);

@@ -16,6 +16,7 @@ const areas = {
   workflows: ["workflows/**/*.test.ts", "controllers/workflow-run/actions/*.test.ts", "cli/manifests/*.test.ts"],
   webhook: ["webhook/**/*.test.ts"],
   "extension-api": ["extension-api/**/*.test.ts"],
+  "add-ons": ["add-ons/**/*.test.ts", "test/integration/agent*.test.ts", "cli/manifests/*.test.ts"],
   sdk: ["{sdk/typescript,cli}/**/*.test.ts", "test/integration/library.test.ts"],
 } as const satisfies Readonly<Record<string, readonly string[]>>;
 export type Area = keyof typeof areas;

@@ -1,6 +1,7 @@
 /** Additional replicas of the E2B-compatible API for a local cluster, with the settings that it has on Kubernetes. */
+
+import { type E2bServerOptions, serveE2b } from "#add-ons/e2b/routes/server.ts";
 import { socketLink } from "#agent-link/links.ts";
-import { type E2bServerOptions, serveE2b } from "#gateway/e2b/server.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { tokenUser } from "#local/identities.ts";

@@ -3,6 +3,8 @@
  */
 
 import { parse as parseToml } from "smol-toml";
+import { readResults } from "#add-ons/batches/agent/read-results.ts";
+import { importGithub } from "#add-ons/github/testing/import-github.ts";
 import { parseFieldSelector } from "#api/kubernetes/field-selector.ts";
 import { parseLabelSelector } from "#api/kubernetes/label-selector.ts";
 import { wholeNumber } from "#api/kubernetes/quantity.ts";
@@ -16,7 +18,6 @@ import { parseLogQuery } from "#extension-api/logs/query.ts";
 import { createReceiver } from "#gateway/webhooks/receiver.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import { lifecycle } from "#machines/index.ts";
-import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { planNode } from "#runtime/agent/dependencies/node/plan.ts";
 import { planOf } from "#runtime/agent/dependencies/python/testing/plans.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
@@ -31,7 +32,6 @@ import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { compileCondition, compileTemplate } from "#workflows/expressions/compile.ts";
 import { evaluateCondition, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";
-import { importGithub } from "#workflows/testing/github.ts";
 import type { Target } from "./target.ts";
 import { affinity } from "./targets/affinity.ts";
 import { amounts } from "./targets/amounts.ts";

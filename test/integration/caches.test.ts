@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { TestJob, temporaryDirectory } from "#add-ons/github/builtin/testing/job.ts";
 import { unlimitedSpace } from "#files/space.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { CacheKeeper } from "#runtime/agent/caches/cache-keeper.ts";
@@ -13,7 +14,6 @@ import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { Semaphore } from "#util/semaphore.ts";
-import { TestJob, temporaryDirectory } from "#workflows/github/builtin/testing/job.ts";
 
 const cache = "actions/cache@v4";
 const restore = "actions/cache/restore@v4";

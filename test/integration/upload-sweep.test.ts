@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
+import { putSegment } from "#add-ons/batches/agent/batch-results.ts";
 import { uploadPartBytes } from "#api/artifacts/upload-api.ts";
 import { batches, functions, runs, workflowRuns } from "#api/resources.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
-import { putSegment } from "#stores/batch-results.ts";
 import { receiveUpload, uploadTarget } from "#stores/uploads.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { sha256 } from "#util/hash.ts";

@@ -1,6 +1,9 @@
 /** Checks the permissions of the components that are not simulated against the calls that their code makes. */
 
 import { expect, test } from "vitest";
+import { relayResults } from "#add-ons/batches/routes/relay.ts";
+import { keepRunning } from "#add-ons/e2b/routes/keep-running.ts";
+import { FunctionRouter } from "#add-ons/functions/router/router.ts";
 import { tlsLink } from "#agent-link/links.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
@@ -9,9 +12,7 @@ import { ArchiveReader } from "#extension-api/archive/reader.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
 import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
-import { relayResults } from "#extension-api/results/relay.ts";
 import { relayUpload } from "#extension-api/uploads/relay.ts";
-import { keepRunning } from "#gateway/e2b/keep-running.ts";
 import { configMaps, pods } from "#kube/builtin.ts";
 import { createRecorder } from "#kube/events.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
@@ -21,7 +22,6 @@ import { FakeApi } from "#kube/testing/fake-api.ts";
 import type { Transport } from "#kube/transport.ts";
 import { AccessControl } from "#serving/access/access.ts";
 import { tokenReviews } from "#serving/access/token-review.ts";
-import { FunctionRouter } from "#serving/functions/router.ts";
 import { systemClock } from "#system/adapters.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { eventually } from "#system/testing/eventually.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
+import { requestIn } from "#add-ons/github/runner/launch.ts";
+import { importGithub } from "#add-ons/github/testing/import-github.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { requestIn } from "#workflows/github/runner/launch.ts";
 import type { JsonObject } from "#workflows/step-runner/protocol.ts";
-import { importGithub } from "#workflows/testing/github.ts";
 import { namespace, resourceOf } from "./cluster.ts";
 import { createFaultFreeSimulation } from "./fault-free.ts";
 import { SimArchive } from "./sim-archive.ts";

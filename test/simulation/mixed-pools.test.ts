@@ -1,5 +1,6 @@
 /** Tests the time during a rollout in which the only ready Pods are older than their Runtime's spec. */
 import { expect, test } from "vitest";
+import { readResults } from "#add-ons/batches/agent/read-results.ts";
 import { linesOf } from "#api/batches/children.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
@@ -7,7 +8,6 @@ import { annotations, labels } from "#api/labels.ts";
 import { batches, persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { findCondition } from "#api/status/conditions.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
-import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { timestamp } from "#util/time.ts";
 import { namespace } from "./cluster.ts";
 import { createFaultFreeSimulation } from "./fault-free.ts";

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { onTestFinished } from "vitest";
+import { FunctionRouter, metricsRef, type RouterDeps } from "#add-ons/functions/router/router.ts";
 import { callsInFlight, demandRef } from "#api/functions/demand.ts";
 import { failureHeader } from "#api/gateway/api.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
@@ -14,7 +15,6 @@ import { configMaps } from "#kube/builtin.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { FakeApi } from "#kube/testing/fake-api.ts";
 import { type ApiRequest, failure, type Transport } from "#kube/transport.ts";
-import { FunctionRouter, metricsRef, type RouterDeps } from "#serving/functions/router.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 

@@ -1,13 +1,23 @@
-import { readdir, readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { globSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 
 const root = join(import.meta.dirname, "../..");
 const comment = /\/\*[\s\S]*?\*\/|(?<![:"'`])\/\/.*$/gm;
 
-/** Returns a folder's sources without tests and comments, by path from the repository root. */
-export async function sourcesOf(folder: string): Promise<ReadonlyMap<string, string>> {
-  const files = await readdir(join(root, folder), { recursive: true });
-  const sources = files.filter((file) => file.endsWith(".ts") && !/\.test\.ts$|(^|\/)testing\//.test(file)).sort();
-  const texts = await Promise.all(sources.map((file) => readFile(join(root, folder, file), "utf8")));
-  return new Map(sources.map((file, index) => [`${folder}/${file}`, (texts[index] ?? "").replace(comment, "")]));
+export const addOnNames = (): string[] =>
+  globSync("add-ons/*/index.ts", { cwd: root }).map((file) => basename(dirname(file)));
+
+/**
+ * Returns the sources in folders without tests and comments, by path from the repository root.
+ * @param folders glob patterns
+ */
+export async function sourcesOf(...folders: string[]): Promise<ReadonlyMap<string, string>> {
+  const files = globSync(
+    folders.map((folder) => `${folder}/**/*.ts`),
+    { cwd: root },
+  );
+  const sources = files.filter((file) => !/\.test\.ts$|(^|\/)testing\//.test(file)).sort();
+  const texts = await Promise.all(sources.map((file) => readFile(join(root, file), "utf8")));
+  return new Map(sources.map((file, index) => [file, (texts[index] ?? "").replace(comment, "")]));
 }

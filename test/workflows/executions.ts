@@ -1,8 +1,8 @@
+import { requestIn } from "#add-ons/github/runner/launch.ts";
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runUidOf } from "#stores/location.ts";
-import { requestIn } from "#workflows/github/runner/launch.ts";
 import { describeExecution, describePackages, type FoundFiles } from "./facts.ts";
 
 /** Collects the executions that really happened. */

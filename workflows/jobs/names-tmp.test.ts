@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
+import { importGithub } from "#add-ons/github/testing/import-github.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { compileWorkflow } from "../compile/workflow.ts";
-import { importGithub } from "../testing/github.ts";
 import { namesTmp } from "./names-tmp.ts";
 
 function jobsThatNameTmp(spec: WorkflowSpec | undefined): string[] {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { loadBuiltIn } from "../github/builtin/registry.ts";
-import { TestJob } from "../github/builtin/testing/job.ts";
+import { loadBuiltIn } from "#add-ons/github/builtin/registry.ts";
+import { TestJob } from "#add-ons/github/builtin/testing/job.ts";
 import { builtInNames, builtinInfo } from "./built-in-actions.ts";
 
 test("an action is recognized in any case and with any version, but not by a part of its name", () => {

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
+import { createBatchController } from "#add-ons/batches/controller/controller.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { batches, persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { createBatchController } from "#controllers/batch/controller.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { pods } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";

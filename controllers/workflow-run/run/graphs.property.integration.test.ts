@@ -1,6 +1,7 @@
 /** Checks where a run gets its definition from, while its Workflows and its snapshot change. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { importGithub } from "#add-ons/github/testing/import-github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { snapshotName } from "#api/names.ts";
@@ -16,7 +17,6 @@ import { job, namespace } from "#test/support/action-fixture.ts";
 import { apiErrors, failing, forAllWithFixture } from "#test/support/fixture-property.ts";
 import { oneOf, rarely } from "#test/support/for-all.ts";
 import { runtime } from "#test/support/large-workflows.ts";
-import { importGithub } from "#workflows/testing/github.ts";
 import { type Graph, planIn } from "./context.ts";
 import { createGraphs } from "./graphs.ts";
 

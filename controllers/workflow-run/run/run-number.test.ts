@@ -1,12 +1,12 @@
 /** The numbers, the event and the commit of the runs of a GitHub workflow. */
 import { expect, onTestFinished, test } from "vitest";
+import { requestIn } from "#add-ons/github/runner/launch.ts";
+import { importGithub } from "#add-ons/github/testing/import-github.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
-import { requestIn } from "#workflows/github/runner/launch.ts";
 import { buildTemplateSnapshot } from "#workflows/templates/snapshot.ts";
-import { importGithub } from "#workflows/testing/github.ts";
 
 const namespace = "default";
 const workflowRef = { name: "ci" };

@@ -1,8 +1,8 @@
 /** The post steps of a kruntimes workflow under the real controller. The generated workflows cover their conditions. */
 import { expect, onTestFinished, test } from "vitest";
+import { requestIn } from "#add-ons/github/runner/launch.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { job, step, WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
-import { requestIn } from "#workflows/github/runner/launch.ts";
 
 const steps = [
   { id: "cache", uses: "actions/cache@v4", with: { path: "a", key: "k" } },

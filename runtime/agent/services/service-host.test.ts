@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { commandOf, SessionFixture } from "#add-ons/sessions/testing/session-fixture.ts";
 import { sessionMachine } from "#machines/session/machine.ts";
-import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { type ObservedService, observeService, ServiceHost } from "./service-host.ts";
 
 const open = sessionMachine.resolveState({ value: "Open", context: {} });

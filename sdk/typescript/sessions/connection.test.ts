@@ -1,8 +1,8 @@
 import { getEventListeners } from "node:events";
 import { PassThrough } from "node:stream";
 import { beforeEach, expect, test } from "vitest";
+import { commandOf, SessionFixture } from "#add-ons/sessions/testing/session-fixture.ts";
 import { failure, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
-import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { sleep } from "#system/ports.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";

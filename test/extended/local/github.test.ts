@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { krt, workDirectory } from "#test/integration/support/krt.ts";
 import { freePort } from "#test/support/free-port.ts";
 
-const fixtures = new URL("../../../workflows/github/fixtures/", import.meta.url);
+const fixtures = new URL("../../../add-ons/github/fixtures/", import.meta.url);
 
 /**
  * Stubs for the programs that the workflows run, which record their arguments. Nothing is built, and nothing is

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { putSegment } from "#add-ons/batches/agent/batch-results.ts";
+import { endOf, failure, resultLine } from "#add-ons/batches/agent/item-result.ts";
+import { readResults } from "#add-ons/batches/agent/read-results.ts";
 import { firstSegmentOf } from "#api/batches/children.ts";
 import { writeLedger } from "#api/batches/ledger.ts";
-import { endOf, failure, resultLine } from "#runtime/agent/batches/item-result.ts";
-import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { pageParser } from "#sdk/batches/page-parser.ts";
-import { putSegment } from "#stores/batch-results.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import fc from "fast-check";
 import { parse } from "yaml";
+import { importGithub } from "#add-ons/github/testing/import-github.ts";
 import { workflowErrors } from "#workflows/compile/workflow.ts";
-import { importGithub } from "#workflows/testing/github.ts";
 import { mutatedText } from "../mutate.ts";
 import { jsonText, mutatedJson } from "../mutate-json.ts";
 import { isValid } from "../schema.ts";
 import { defineTarget } from "../target.ts";
 
-const directory = new URL("../../../workflows/github/fixtures/", import.meta.url);
+const directory = new URL("../../../add-ons/github/fixtures/", import.meta.url);
 const examples = readdirSync(directory).map((name) => readFileSync(new URL(name, directory), "utf8"));
 const tokens = [
   "${{",

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import type { Session } from "#add-ons/sessions/agent/session.ts";
+import { commandOf, SessionFixture } from "#add-ons/sessions/testing/session-fixture.ts";
 import { type ClientMessage, sessionCloseCodes } from "#api/sessions/api.ts";
-import type { Session } from "#runtime/agent/sessions/session.ts";
-import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { mutatedText } from "../mutate.ts";
 import { jsonText, mutatedJson } from "../mutate-json.ts";
 import { defineTarget } from "../target.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { CommandProcessor, CommandStream } from "#workflows/github/runner/command-stream.ts";
-import { formatCommand, parseCommand, plainLines } from "#workflows/github/runner/commands.ts";
-import { parseEnvironmentFile } from "#workflows/github/runner/environment-files.ts";
-import { entry } from "#workflows/github/runner/run-outputs.ts";
-import { StepError } from "#workflows/github/runner/step-error.ts";
+import { CommandProcessor, CommandStream } from "#add-ons/github/runner/command-stream.ts";
+import { formatCommand, parseCommand, plainLines } from "#add-ons/github/runner/commands.ts";
+import { parseEnvironmentFile } from "#add-ons/github/runner/environment-files.ts";
+import { entry } from "#add-ons/github/runner/run-outputs.ts";
+import { StepError } from "#add-ons/github/runner/step-error.ts";
 import { mutatedBytes } from "../mutate.ts";
 import { defineTarget } from "../target.ts";
 

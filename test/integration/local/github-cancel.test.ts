@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { writeFiles } from "#workflows/github/runner/testing/job.ts";
+import { writeFiles } from "#add-ons/github/runner/testing/job.ts";
 import { krt, workDirectory } from "../support/krt.ts";
 
 // The cleanup takes longer than a cancelled Run may live.

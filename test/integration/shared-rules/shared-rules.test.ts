@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { kindRecords } from "#api/kind-records.ts";
 import { Mode } from "#api/kinds/run-program.ts";
-import { addOns } from "../../../scripts/lint/add-ons.ts";
+import { addOnNames } from "#test/support/sources.ts";
 import { batches } from "./batches.ts";
 import { e2b } from "./e2b.ts";
 import { Fixture } from "./fixture.ts";
@@ -34,7 +34,7 @@ const columnOfKind: Record<string, ColumnName | "runs no work"> = {
 test("every Run mode, kind and add-on has a column", () => {
   expect(Object.keys(columnOfMode).sort()).toEqual(Object.keys(Mode.properties).sort());
   expect(Object.keys(columnOfKind).sort()).toEqual(Object.keys(kindRecords).sort());
-  expect(Object.keys(columns).sort()).toEqual(["steps", ...Object.keys(addOns)].sort());
+  expect(Object.keys(columns).sort()).toEqual(["steps", ...addOnNames()].sort());
 });
 
 describe.concurrent.for(Object.entries(columns))("%s", ([, column]) => {

@@ -1,9 +1,9 @@
 import type { AnyMachineSnapshot } from "xstate";
+import { createBatchController } from "#add-ons/batches/controller/controller.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import { createBatchController } from "#controllers/batch/controller.ts";
 import { type BatchEvent, type BatchSnapshot, restoreBatch } from "#machines/batch/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { arranged, type Fixture } from "./arranged.ts";

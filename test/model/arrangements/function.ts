@@ -1,9 +1,9 @@
 import type { AnyMachineSnapshot } from "xstate";
+import { createFunctionController } from "#add-ons/functions/controller/index.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { functionFinalizer } from "#api/labels.ts";
 import { functions, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import { createFunctionController } from "#controllers/function/index.ts";
 import { type FunctionEvent, restoreFunction } from "#machines/function/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { afterFailedReplica } from "../samples/function.ts";

@@ -1,7 +1,7 @@
+import { commandOf, SessionFixture } from "#add-ons/sessions/testing/session-fixture.ts";
 import type { SessionOperation } from "#api/sessions/api.ts";
 import { newSessionOperation, type SessionOperationEvent } from "#machines/session-operation/machine.ts";
 import { InvalidExecuteRequestError } from "#runtime/executor-client.ts";
-import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { arranged, type Fixture, type Scenario } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { until } from "./until.ts";

@@ -1,11 +1,11 @@
+import { type Accounted, account } from "#add-ons/batches/controller/account.ts";
+import { batchObservers } from "#add-ons/batches/controller/observe.ts";
+import type { ObservedState } from "#add-ons/batches/controller/observed-state.ts";
 import { type Ledger, readLedger } from "#api/batches/ledger.ts";
 import { packIndexes } from "#api/batches/packed-indexes.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { type Accounted, account } from "#controllers/batch/account.ts";
-import { batchObservers } from "#controllers/batch/observe.ts";
-import type { ObservedState } from "#controllers/batch/observed-state.ts";
 import { type BatchEvent, batchMachine } from "#machines/batch/machine.ts";
 import { span } from "#util/index-set.ts";
 import { at } from "../samples/samples.ts";

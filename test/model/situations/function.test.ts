@@ -1,10 +1,10 @@
+import { functionObservers } from "#add-ons/functions/controller/observe.ts";
+import type { ObservedState } from "#add-ons/functions/controller/observed-state.ts";
+import { replicaOf } from "#add-ons/functions/controller/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { functionFinalizer, labels } from "#api/labels.ts";
 import { revisionName } from "#api/names.ts";
-import { functionObservers } from "#controllers/function/observe.ts";
-import type { ObservedState } from "#controllers/function/observed-state.ts";
-import { replicaOf } from "#controllers/function/replicas.ts";
 import { functionMachine } from "#machines/function/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { at } from "../samples/samples.ts";

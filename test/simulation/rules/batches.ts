@@ -1,10 +1,10 @@
+import { readResults } from "#add-ons/batches/agent/read-results.ts";
 import { completionsOf, hasBatchEnded, isBatchDone, linesOf, listedSpec } from "#api/batches/children.ts";
 import { readLedger, succeededOf, unfinishedOf } from "#api/batches/ledger.ts";
 import type { ItemResult, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
 import { findCondition } from "#api/status/conditions.ts";
-import { readResults } from "#runtime/agent/batches/read-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { indexesOf, sizeOf, span, subtract } from "#util/index-set.ts";
 import { resourceOf, type SimulatedCluster } from "../cluster.ts";
