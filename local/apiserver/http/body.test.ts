@@ -57,7 +57,7 @@ test("a string that only looks like such a number stays a string", async () => {
   expect((await readBody("POST", Buffer.from(JSON.stringify(value)), "application/json")).value).toEqual(value);
 });
 
-test("finds such a number beside a YAML alias that refers to its own anchor", () => {
+test("finds such a number beside a YAML alias that refers to its own anchor", async () => {
   const body = Buffer.from("a: &a [[.inf], *a]");
-  expect(() => readBody("POST", body, "application/yaml")).toThrow(/number Infinity is out of range/);
+  await expect(readBody("POST", body, "application/yaml")).rejects.toThrow(/number Infinity is out of range/);
 });
