@@ -26,6 +26,7 @@ test.each(lifecycles)(
     for (const heading of ["States", "Transitions", "Allowed phase changes", "Reasons", "Tests"]) {
       expect(page).toContain(`\n## ${heading}\n`);
     }
+    expect(page.includes("\n## Allowed phase changes\n")).toBe(persistence !== undefined);
 
     expect(page.match(/^\| `\w+` \|[^|]*\| {2}\| {2}\|$/gm), "events without an observer or a sender").toBeNull();
     expect(page.match(/^\| `[a-z]\w+` \| {2}\|$/gm), "guards without a comment").toBeNull();

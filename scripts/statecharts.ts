@@ -122,18 +122,20 @@ ${transitionTable(model)}${guardTable(lifecycle, model, tree)}
 ## Events
 
 ${eventTable(lifecycle, model, tree)}
-## Allowed phase changes
-
-This table shows the phase changes that each component may make in one status write, apart from retries of finished work.
-
-${writerTable(model)}
-## Reasons
+${lifecycle.persistence === undefined ? "" : phaseChanges(model)}## Reasons
 
 ${reasonTable(model)}
 ## Tests
 
 ${testList(lifecycle)}`;
 }
+
+const phaseChanges = (model: StatechartModel): string => `## Allowed phase changes
+
+This table shows the phase changes that each component may make in one status write, apart from retries of finished work.
+
+${writerTable(model)}
+`;
 
 /**
  * Returns the doc comment above the code that matches `pattern`, from the statechart's file or the files that it

@@ -3,8 +3,9 @@ import type { RunStatus } from "#api/kinds/run.ts";
 import { artifact } from "#test/model/samples/samples.ts";
 import { step } from "../lib/settle.ts";
 import type { AttemptContext } from "./context.ts";
-import { type AttemptEvent, attemptMachine, newAttempt, resumption } from "./machine.ts";
+import { type AttemptEvent, attemptMachine, newAttempt } from "./machine.ts";
 import { type AttemptOutcome, outcomeEvent } from "./outcome.ts";
+import { resumption } from "./resumption.ts";
 
 /** Describes an attempt's outcome, including the outputs of an unsuccessful attempt. */
 function describeOutcome(outcome: AttemptOutcome): string {

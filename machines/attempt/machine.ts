@@ -1,13 +1,11 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
-import type { RunStatus } from "#api/kinds/run.ts";
 import { limitReasons } from "#api/runs/limits.ts";
-import { parseTime } from "#util/time.ts";
 import { flatten } from "../lib/flatten.ts";
 import type { MachineTypes } from "../lib/meta.ts";
 import { remember } from "../lib/write.ts";
 import * as updates from "./context.ts";
 import type { AttemptEffect, AttemptEvent } from "./events.ts";
-import { isSaved, needsUpload, noOutcome, wasInterrupted } from "./outcome.ts";
+import { isSaved, keepsOutputs, needsUpload, noOutcome } from "./outcome.ts";
 
 export type { AttemptEffect, AttemptEvent };
 
@@ -54,11 +52,14 @@ const base = setup({
     exitedWithZero: (_, { exitCode }: { exitCode: number }) => exitCode === 0,
     /** The program wrote at least one artifact. */
     hasArtifacts: (_, { artifacts }: { artifacts: number }) => artifacts > 0,
-    /** The outcome to report is that the program was killed while it was running. */
-    wasInterrupted: ({ context }) => wasInterrupted(context.outcome),
+    /**
+     * The attempt was cancelled, timed out, was stopped by the drain of its Pod, or exceeded its memory, disk or process
+     * limit. Disk pressure does not count, because the files must be removed at once.
+     */
+    keepsOutputs: ({ context }) => keepsOutputs(context.outcome),
     /**
      * The program failed, timed out, exceeded one of its limits or was cancelled, and there is at least one artifact to
-     * store.
+     * store. An attempt that will be retried, or that was stopped by a drain, stores no artifacts.
      */
     failedWithArtifacts: ({ context }, { artifacts }: { artifacts: number }) =>
       needsUpload(context.outcome) && artifacts > 0,
@@ -249,7 +250,8 @@ const statechart = base.createStateConfig({
                     LIMIT_EXCEEDED: {
                       target: "Killing",
                       actions: [remember(updates.exceedLimit), "kill"],
-                      description: "A session or function exceeded a limit. Its clients get the reason.",
+                      description:
+                        "A session or function exceeded a limit. Its clients get the reason. A task sends FAILED instead.",
                       meta: { writer: "agent", reason: limitReasons },
                     },
                     EXIT: [
@@ -298,7 +300,8 @@ const statechart = base.createStateConfig({
             TIMEOUT: {
               target: "Killing",
               actions: [remember(updates.timeOut), "kill"],
-              description: "The attempt exceeded spec.timeout. The agent first stops any work in progress.",
+              description:
+                "The attempt exceeded spec.timeout, which excludes the installation of dependencies, or the lease or idle time of a session or function ended. The agent first stops any work in progress.",
               meta: { writer: "agent", reason: "Timeout" },
             },
           },
@@ -376,7 +379,7 @@ const statechart = base.createStateConfig({
       on: {
         GONE: [
           {
-            guard: "wasInterrupted",
+            guard: "keepsOutputs",
             target: "Salvaging",
             actions: [remember(updates.noteKill), "collect"],
             description:
@@ -493,7 +496,7 @@ const statechart = base.createStateConfig({
 });
 
 /**
- * One attempt of a Run on its Pod. The agent executes the effects and sends their results back, but makes no decisions.
+ * One attempt of a Run on its Pod. The agent executes the effects, and sends their results back.
  * The statechart has no stored status. After a restart, {@link newAttempt} and RESUME recover its state.
  */
 export const attemptMachine = base.createMachine({
@@ -510,21 +513,4 @@ export type AttemptSnapshot = SnapshotFrom<typeof attemptMachine>;
 /** Returns the initial state of an attempt that this agent process has not seen yet. */
 export function newAttempt(): AttemptSnapshot {
   return attemptMachine.resolveState({ value: "Assigned", context: {} });
-}
-
-/**
- * Returns the first event for a Run that the agent owns after a restart, or none if the Run is only Scheduled.
- * @param listed whether the executor's List includes (Run UID, attempt), either running or finished.
- * @param executorBootTime milliseconds since the epoch. The agent and the executor share their Pod's clock.
- */
-export function resumption(run: RunStatus, listed: boolean, executorBootTime: number): AttemptEvent | undefined {
-  const isServing = run.phase === "Ready" || run.phase === "Finalizing";
-  if (run.phase !== "Running" && !isServing) return undefined;
-
-  const claimed = parseTime(run.moveTime ?? run.startTime);
-  const bootedBeforeClaim = claimed !== undefined && executorBootTime <= claimed;
-  // A session or function is intact as long as the executor has not restarted, whether or not a program is running.
-  if (isServing ? bootedBeforeClaim : listed) return { type: "RESUME", execution: "Known" };
-  if (isServing) return { type: "RESUME", execution: "Lost" };
-  return { type: "RESUME", execution: bootedBeforeClaim ? "NeverStarted" : "Lost" };
 }

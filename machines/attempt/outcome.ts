@@ -60,8 +60,8 @@ const ownLimitReasons: readonly RunFailureReason[] = [
   "ProcessLimitExceeded",
 ];
 
-/** Whether the program was killed while it was running. The outputs that it wrote until then are kept. */
-export function wasInterrupted(outcome: AttemptOutcome | undefined): boolean {
+/** Whether a killed program keeps the outputs that it has written. */
+export function keepsOutputs(outcome: AttemptOutcome | undefined): boolean {
   if (outcome?.kind === "Failed")
     return ["Timeout", "PodDeleted", "PodEvicted", ...ownLimitReasons].includes(outcome.reason);
   return outcome?.kind === "Cancelled";

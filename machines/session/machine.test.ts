@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { resumption } from "../attempt/machine.ts";
+import { resumption } from "../attempt/resumption.ts";
 import { step } from "../lib/settle.ts";
 import { newSession, type SessionEvent, sessionMachine } from "./machine.ts";
 

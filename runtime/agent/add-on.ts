@@ -3,7 +3,7 @@ import type { JobFiles } from "#api/batches/results-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 import type { Logger } from "#system/ports.ts";
-import type { Attempt, AttemptContext } from "./attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "./attempts/attempt.ts";
 import type { RunMode } from "./attempts/run-mode.ts";
 import type { AgentFlags } from "./flags.ts";
 import type { Service } from "./services/service.ts";
@@ -13,7 +13,7 @@ import type { WorkerPort } from "./workers/worker-port.ts";
 /** What an add-on contributes to the agent. */
 export interface AgentAddOn {
   /** Returns undefined if the Run does not have this add-on's mode. */
-  createMode(context: AttemptContext, attempt: Attempt, workers: Promise<WorkerPort>): RunMode | undefined;
+  createMode(context: AttemptEffectDeps, attempt: Attempt, workers: Promise<WorkerPort>): RunMode | undefined;
   /** Returns the path under which a Run sees the workspace volume, if that is not `volume`. */
   volumeRoot?(flags: AgentFlags, volume: string, run: Run, logger: Logger): string | undefined;
   /** Serves a request of the gateway or the run-extension-api. Returns false for any other route. */

@@ -4,7 +4,7 @@
  */
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
-import { resumption } from "#machines/attempt/machine.ts";
+import { resumption } from "#machines/attempt/resumption.ts";
 import { type ExecutionId, type ExecutionSummary, executionKey } from "#runtime/executor-client.ts";
 import { sleep } from "#system/ports.ts";
 import { killAttempt } from "./attempts/execute.ts";

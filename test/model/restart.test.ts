@@ -7,9 +7,9 @@ import {
   type AttemptSnapshot,
   attemptMachine,
   newAttempt,
-  resumption,
 } from "#machines/attempt/machine.ts";
 import { outcomeEvent } from "#machines/attempt/outcome.ts";
+import { resumption } from "#machines/attempt/resumption.ts";
 import { step } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import { timestamp } from "#util/time.ts";

@@ -15,7 +15,7 @@ import { timestamp } from "#util/time.ts";
 import { listOf } from "../compile/field-error.ts";
 import { requestObservers } from "./observe-request.ts";
 import { findRejection } from "./rejection.ts";
-import { type ActionRequest, type ActionTarget, type Applied, planRequest } from "./request.ts";
+import { type ActionContext, type ActionTarget, type Applied, planRequest } from "./request.ts";
 import { resume } from "./resume.ts";
 import { retry } from "./retry.ts";
 import { skip } from "./skip.ts";
@@ -38,7 +38,7 @@ export interface AppliedActions {
 
 interface Verb {
   /** Applies an action that the WorkflowAction's statechart has accepted. */
-  apply(request: ActionRequest): Applied;
+  apply(request: ActionContext): Applied;
   /** Whether the action must wait while the run's graph cannot be read. Gates and attempts depend on the graph. */
   needsGraph(spec: WorkflowActionSpec, hasWaitingGates: boolean): boolean;
 }
@@ -119,7 +119,7 @@ export function recordActions(
   return step(workflowRunMachine, snapshot, { type: "RECORD_ACTIONS", records: results, history }).snapshot;
 }
 
-function historyEntry({ action, now }: ActionRequest, { snapshot, gates = [], history }: Applied): ActionHistoryEntry {
+function historyEntry({ action, now }: ActionContext, { snapshot, gates = [], history }: Applied): ActionHistoryEntry {
   const { spec } = action;
   const { requester } = spec;
   const { message } = commonParameters(spec);

@@ -25,7 +25,7 @@ export interface FamilyContext extends EarlierWork {
 }
 
 /** The inputs for decisions about the next attempt of one run. */
-export interface AttemptContext extends FamilyContext {
+export interface NextAttemptContext extends FamilyContext {
   readonly run: WorkflowRun;
   readonly plan: WorkflowPlan;
   /** The statuses of the last attempt. */
@@ -42,7 +42,7 @@ export interface AttemptContext extends FamilyContext {
 
 /** The result of those decisions. The maps are keyed by the ID of a job or an instance. */
 export interface AttemptPlan {
-  readonly context: AttemptContext;
+  readonly context: NextAttemptContext;
   /** The statuses with which the new attempt begins. */
   readonly nextJobs: Record<string, JobStatus>;
   /** An entry is undefined if all items must run again. */

@@ -8,10 +8,10 @@ import { instanceKey } from "../matrix/matrix.ts";
 import { instanceKeys } from "../retry/job-work.ts";
 import { undoneBy } from "../retry/undone-jobs.ts";
 import { memberOf } from "../values/values.ts";
-import type { AttemptContext, AttemptPlan } from "./attempt.ts";
+import type { AttemptPlan, NextAttemptContext } from "./attempt.ts";
 
 /** Returns an entry for each job and instance in the retry set that has had a Batch. */
-export function planKeptBatches(context: AttemptContext): AttemptPlan["keptBatches"] {
+export function planKeptBatches(context: NextAttemptContext): AttemptPlan["keptBatches"] {
   const { plan, jobs, set, changedInputs, batches = [] } = context;
   const kept = new Map<string, Reopening["batch"]>();
   for (const [id, rerun] of set) {
@@ -38,7 +38,7 @@ export function planKeptBatches(context: AttemptContext): AttemptPlan["keptBatch
 }
 
 /** Returns undefined if the Batch cannot continue. Its next attempt would need the files of the successful items. */
-function nextAttemptOf(batch: Batch, { rootLifetime, now }: AttemptContext): number | undefined {
+function nextAttemptOf(batch: Batch, { rootLifetime, now }: NextAttemptContext): number | undefined {
   const { spec, status } = batch;
   const isOpen = (status?.phase === "Failed" || status?.phase === "Cancelled") && !spec.cancel;
   if (!isOpen) return undefined;

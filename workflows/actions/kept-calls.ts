@@ -6,7 +6,7 @@ import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import { passesRunAttempt, usesInputs } from "../inputs/input-use.ts";
 import { callOf, type WorkflowPlan } from "../plan.ts";
 import { calledRunName } from "../runs/calls.ts";
-import type { AttemptContext } from "./attempt.ts";
+import type { NextAttemptContext } from "./attempt.ts";
 import { unsuccessfulJobs } from "./unsuccessful-jobs.ts";
 
 export interface StartedCall {
@@ -21,7 +21,7 @@ export const calledRunOf = (job: JobStatus | undefined, calledRuns: readonly Wor
   job?.origin ? undefined : calledRuns.find(({ metadata }) => metadata.name === calledRunName(job));
 
 /** Yields the unsuccessful jobs of the retry set that have started a child run. */
-export function* startedCalls(context: AttemptContext): Generator<StartedCall> {
+export function* startedCalls(context: NextAttemptContext): Generator<StartedCall> {
   const { plan, changedInputs, unapproved, calledRuns = [] } = context;
   for (const { job, newId, status, facts } of unsuccessfulJobs(context)) {
     const childPlan = callOf(job)?.plan;

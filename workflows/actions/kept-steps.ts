@@ -13,7 +13,7 @@ import { usesAttempt } from "../inputs/input-use.ts";
 import type { WorkflowPlan } from "../plan.ts";
 import { isComparison, type JobPlan, type StepPlan, stepsOf } from "../plan.ts";
 import { stepKind } from "../steps/kinds.ts";
-import type { AttemptContext } from "./attempt.ts";
+import type { NextAttemptContext } from "./attempt.ts";
 import { unsuccessfulJobs } from "./unsuccessful-jobs.ts";
 
 interface StartedJob {
@@ -24,7 +24,7 @@ interface StartedJob {
 }
 
 /** Yields the unsuccessful jobs of the retry set in which a step has run. */
-export function* startedJobs(context: AttemptContext): Generator<StartedJob> {
+export function* startedJobs(context: NextAttemptContext): Generator<StartedJob> {
   const { run, plan, changedInputs, jobWorkspaces = [], workspaceRuns = [] } = context;
   const workspaces = new Map(jobWorkspaces.map((workspace) => [workspace.metadata.name, workspace]));
   const openSessions = workspaceRuns.filter(

@@ -10,14 +10,14 @@ import { neededArtifacts } from "../retry/retry-artifacts.ts";
 import { hasRunAfter, mayUndoAnything, workAtRisk } from "../retry/undone-jobs.ts";
 import { ownerOf } from "../runs/calls.ts";
 import { bytesOf, freeBytes, freeBytesForInputs } from "../runs/status-budget.ts";
-import type { AttemptContext, AttemptPlan } from "./attempt.ts";
+import type { AttemptPlan, NextAttemptContext } from "./attempt.ts";
 import { approvalRequestOf } from "./gates.ts";
 import { passedGates, selectedJobs, suppliedOutputs } from "./observe-skip.ts";
-import type { ActionRequest } from "./request.ts";
+import type { ActionContext } from "./request.ts";
 import { reusedArtifactFacts } from "./reused-artifacts.ts";
 
 /** Reports what a WorkflowAction requests, and the state of its run after the preceding actions. */
-export const requestObservers: Observers<typeof workflowActionMachine, ActionRequest> = {
+export const requestObservers: Observers<typeof workflowActionMachine, ActionContext> = {
   REQUEST_SEEN: ({ action, run, snapshot, now }) => ({
     name: run.metadata.name,
     verb: action.spec.action,
@@ -112,7 +112,7 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
   },
 };
 
-function lastAttempt({ run, snapshot, plan, now }: ActionRequest): LastAttempt {
+function lastAttempt({ run, snapshot, plan, now }: ActionContext): LastAttempt {
   return {
     name: run.metadata.name,
     phase: snapshot.value,
@@ -123,18 +123,18 @@ function lastAttempt({ run, snapshot, plan, now }: ActionRequest): LastAttempt {
   };
 }
 
-function artifactsOf({ run, runUids = [], batches = [] }: ActionRequest, { plan, jobs, set }: AttemptContext) {
+function artifactsOf({ run, runUids = [], batches = [] }: ActionContext, { plan, jobs, set }: NextAttemptContext) {
   const storeEntries = new Set([...runUids, ...batches.map(({ metadata }) => batchEntry(metadata.uid))]);
   // A restored run has no Runs for the jobs that it kept, but the archive has preserved their artifacts.
   return [...neededArtifacts(plan, jobs, set, run.status?.restoredFrom ? undefined : storeEntries)];
 }
 
-function gates({ run, selector, waiting, matching, now }: ActionRequest) {
+function gates({ run, selector, waiting, matching, now }: ActionContext) {
   const names = (list: typeof waiting) => list.map(({ node }) => node.name);
   return { name: run.metadata.name, selector, waiting: names(waiting), matching: names(matching), now };
 }
 
-function retryOptions({ action, run, selector, now }: ActionRequest) {
+function retryOptions({ action, run, selector, now }: ActionContext) {
   return { name: run.metadata.name, selector, restartSuccessful: action.spec.retry?.restartSuccessful === true, now };
 }
 

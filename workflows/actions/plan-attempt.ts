@@ -9,7 +9,13 @@ import { retrySet } from "../retry/retry-set.ts";
 import { isSelected } from "../reuse/selection.ts";
 import type { NodeFieldSelector } from "../runs/node-field-selector.ts";
 import { runValues } from "../values/values.ts";
-import { type AttemptContext, type AttemptPlan, type FamilyContext, nextNumber, type RetryOptions } from "./attempt.ts";
+import {
+  type AttemptPlan,
+  type FamilyContext,
+  type NextAttemptContext,
+  nextNumber,
+  type RetryOptions,
+} from "./attempt.ts";
 import { planKeptBatches } from "./kept-batches.ts";
 import { type StartedCall, startedCalls } from "./kept-calls.ts";
 import { startedJobs } from "./kept-steps.ts";
@@ -49,7 +55,7 @@ export function planRetry(
 }
 
 /** Reopens the jobs in a retry set, with the child runs, items and steps that they keep. */
-export function planAttempt(context: AttemptContext): AttemptPlan {
+export function planAttempt(context: NextAttemptContext): AttemptPlan {
   const { restartSuccessful, failedItems, fromFailedStep } = context.options;
   const started = fromFailedStep ? [...startedJobs(context)] : [];
   const calls = failedItems || fromFailedStep || !restartSuccessful ? [...startedCalls(context)] : [];
@@ -76,7 +82,7 @@ export function planAttempt(context: AttemptContext): AttemptPlan {
 
 type KeptWork = Pick<AttemptPlan, "keptBatches" | "keptSteps" | "keptCalls">;
 
-function planCalls(calls: readonly StartedCall[], context: AttemptContext): AttemptPlan["keptCalls"] {
+function planCalls(calls: readonly StartedCall[], context: NextAttemptContext): AttemptPlan["keptCalls"] {
   const plans = new Map<string, AttemptPlan>();
   for (const { facts, child, childPlan } of calls) {
     if (child === undefined || !canKeepWork(facts)) continue;
@@ -99,7 +105,10 @@ const nestedPartialJobs = ({ keptCalls }: KeptWork): PartialJob[] =>
     partialJobs.map((job) => ({ ...job, callers: [caller, ...job.callers] })),
   );
 
-function reopenWith({ keptBatches, keptSteps, keptCalls }: KeptWork, context: AttemptContext): AttemptPlan["nextJobs"] {
+function reopenWith(
+  { keptBatches, keptSteps, keptCalls }: KeptWork,
+  context: NextAttemptContext,
+): AttemptPlan["nextJobs"] {
   const { run, plan, jobs, set, options, rootAttempt, now } = context;
   function keptBy(id: string) {
     const child = keptCalls.get(id)?.context.run;

@@ -11,7 +11,7 @@ import type { EarlierWork } from "./attempt.ts";
 import { describeAttempt } from "./describe-attempt.ts";
 import { requestObservers } from "./observe-request.ts";
 import { findRejection } from "./rejection.ts";
-import { type ActionRequest, planRequest } from "./request.ts";
+import { type ActionContext, planRequest } from "./request.ts";
 import { acceptedRetry } from "./retry.ts";
 import { acceptedSkip } from "./skip.ts";
 
@@ -52,7 +52,7 @@ function preview(
   target: RetryTarget,
   spec: Omit<WorkflowActionSpec, "workflowRef">,
   now: number,
-  describe: (accepted: ActionRequest) => string,
+  describe: (accepted: ActionContext) => string,
 ): Preview {
   const { metadata, status } = target.run;
   const action = { metadata, spec: { workflowRef: { name: metadata.name }, ...spec } };

@@ -47,7 +47,7 @@ export interface Applied {
 }
 
 /** An action with the gates or jobs that it selects. The statechart judges the same selection that is then applied. */
-export interface ActionRequest extends ActionTarget {
+export interface ActionContext extends ActionTarget {
   /** The run's state after the preceding actions. */
   readonly snapshot: WorkflowRunSnapshot;
   readonly action: WorkflowAction;
@@ -72,7 +72,7 @@ export function planRequest(
   action: WorkflowAction,
   target: ActionTarget,
   snapshot: WorkflowRunSnapshot,
-): ActionRequest {
+): ActionContext {
   const { run, plan } = target;
   const { action: verb, resume, retry } = action.spec;
   const selector = commonParameters(action.spec).nodeFieldSelector ?? "";

@@ -3,13 +3,13 @@ import { findDenial } from "#machines/workflow-action/approval-rules.ts";
 import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { gateValues, valuesByName } from "../gates/outputs.ts";
 import { approvalRequestOf, sendToGates } from "./gates.ts";
-import type { ActionRequest, Applied } from "./request.ts";
+import type { ActionContext, Applied } from "./request.ts";
 
 /**
  * Resume: continues the run and opens the gates that the user may approve. With a selector, only the matching gates
  * open, and a suspended run stays suspended.
  */
-export function resume(request: ActionRequest): Applied {
+export function resume(request: ActionContext): Applied {
   const { run, selector, matching, approval, approvable: gates, heldBy, now } = request;
   const opened = gates.length === 0 ? request.snapshot : openGates(request);
   const resumed = selector === "" ? step(workflowRunMachine, opened, { type: "RESUME", now }) : undefined;
@@ -26,7 +26,7 @@ function describeResume({ value }: WorkflowRunSnapshot, heldBy: string | undefin
   return heldBy === undefined ? "was resumed" : `will continue when WorkflowRun ${heldBy} is also resumed`;
 }
 
-function openGates({ action, snapshot, approvable, supplied, now }: ActionRequest): WorkflowRunSnapshot {
+function openGates({ action, snapshot, approvable, supplied, now }: ActionContext): WorkflowRunSnapshot {
   const user = action.spec.requester?.username;
   const events = approvable.map((gate) => {
     const outputs = valuesByName(gateValues(gate.work.outputs, supplied));

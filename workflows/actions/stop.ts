@@ -2,12 +2,12 @@ import { describeCreator } from "#api/workflows/action-creator.ts";
 import { step } from "#machines/lib/settle.ts";
 import { workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { sendToGates } from "./gates.ts";
-import type { ActionRequest, Applied } from "./request.ts";
+import type { ActionContext, Applied } from "./request.ts";
 
 const pastTense = { Stop: "stopped", Terminate: "terminated" } as const;
 
 /** Stop and Terminate: end the run. With a selector, Stop fails the matching gates instead. */
-export function stop(request: ActionRequest): Applied {
+export function stop(request: ActionContext): Applied {
   if (request.selector !== "") return stopGates(request);
 
   const { action, snapshot: before, now } = request;
@@ -31,7 +31,7 @@ export function stop(request: ActionRequest): Applied {
 }
 
 /** Fails the gates that a selector matches. The run continues under the usual failure rules. */
-function stopGates({ action, matching, snapshot, now }: ActionRequest): Applied {
+function stopGates({ action, matching, snapshot, now }: ActionContext): Applied {
   const user = describeCreator(action);
   const explanation =
     action.spec.stop?.message ?? (user ? "no reason was given" : `stopped by WorkflowAction ${action.metadata.name}`);

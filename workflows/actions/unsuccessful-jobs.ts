@@ -10,7 +10,7 @@ import { instanceKeys } from "../retry/job-work.ts";
 import { isNowExcluded } from "../retry/retry-conditions.ts";
 import { hasRunAfter, mayUndoAnything, undoneBy } from "../retry/undone-jobs.ts";
 import { headValues, memberOf } from "../values/values.ts";
-import type { AttemptContext } from "./attempt.ts";
+import type { NextAttemptContext } from "./attempt.ts";
 
 interface UnsuccessfulJob {
   readonly job: JobPlan;
@@ -22,11 +22,11 @@ interface UnsuccessfulJob {
 }
 
 /** The job that fetches the Git source is not in `needs`, but the jobs that read or approve its commit depend on it. */
-const dependsOnNewCommit = (job: JobPlan, { plan, set, unapproved }: AttemptContext): boolean =>
+const dependsOnNewCommit = (job: JobPlan, { plan, set, unapproved }: NextAttemptContext): boolean =>
   plan.source?.fetch !== undefined && set.has(sourceJobId) && (usesCommit(plan, job) || unapproved.includes(job.id));
 
 /** Whether a changed input leaves a matrix without instances. */
-function isNowEmpty(job: JobPlan, { jobs, values, changedInputs }: AttemptContext): boolean {
+function isNowEmpty(job: JobPlan, { jobs, values, changedInputs }: NextAttemptContext): boolean {
   if (job.strategy === undefined || !matrixUsesInputs(job, changedInputs)) return false;
 
   const evaluated = instancesOf(job.id, job.strategy.matrix, headValues(job, jobs, values));
@@ -34,7 +34,7 @@ function isNowEmpty(job: JobPlan, { jobs, values, changedInputs }: AttemptContex
 }
 
 /** Yields the jobs and instances in the retry set that did not succeed and will start again. */
-export function* unsuccessfulJobs(context: AttemptContext): Generator<UnsuccessfulJob> {
+export function* unsuccessfulJobs(context: NextAttemptContext): Generator<UnsuccessfulJob> {
   const { plan, jobs, set, values } = context;
   for (const [name, job] of plan.jobs) {
     const rerun = set.get(name);

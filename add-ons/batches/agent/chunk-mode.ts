@@ -13,7 +13,7 @@ import type { RunFailureReason } from "#api/status/reasons.ts";
 import { isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { withStore } from "#runtime/agent/artifacts/transfer.ts";
-import type { Attempt, AttemptContext } from "#runtime/agent/attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "#runtime/agent/attempts/attempt.ts";
 import { writeStatus } from "#runtime/agent/attempts/attempt-status.ts";
 import { executeRequest, killAttempt } from "#runtime/agent/attempts/execute.ts";
 import { type PreparedAttempt, sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
@@ -43,7 +43,7 @@ import { DiskBreachError, WorkerLostError, WorkerStartError } from "./item-worke
 import { listArtifact } from "./list-artifact.ts";
 import { SourceLinks } from "./source-links.ts";
 
-type ChunkModeContext = AttemptContext & { readonly workers: Promise<WorkerPort> };
+type ChunkModeContext = AttemptEffectDeps & { readonly workers: Promise<WorkerPort> };
 
 /** A chunk returns the items whose input files exceed this size, or a quarter of its disk limit, to the Batch. */
 const maxStagedBytes = 64 * 1024 * 1024;
@@ -184,7 +184,7 @@ function subjectOf({ items, copy, combine }: ChunkSpec): string {
 }
 
 async function prepareSourceLinks(
-  { deps }: AttemptContext,
+  { deps }: AttemptEffectDeps,
   { run, layout }: Attempt,
 ): Promise<SourceLinks | undefined> {
   return initialInputOf(run.spec) && SourceLinks.read(deps.files, layout.workingDirectory, deps.artifactLimits.tree);
@@ -215,7 +215,12 @@ function reasonOf(error: unknown): RunFailureReason {
   return "StartFailed";
 }
 
-async function loadItems(context: AttemptContext, run: Run, spec: ChunkSpec, signal: AbortSignal): Promise<ItemList> {
+async function loadItems(
+  context: AttemptEffectDeps,
+  run: Run,
+  spec: ChunkSpec,
+  signal: AbortSignal,
+): Promise<ItemList> {
   const indexes = unpackIndexes(spec.indexes);
   const { upload, format } = spec.items ?? {};
   if (upload === undefined) return inlineItems(indexes, spec.items);

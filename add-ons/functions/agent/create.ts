@@ -2,7 +2,7 @@ import { defaultCallMs } from "#api/gateway/api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { wholeNumber } from "#api/kubernetes/quantity.ts";
 import { isTree } from "#api/sources/folder.ts";
-import type { Attempt, AttemptContext } from "#runtime/agent/attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "#runtime/agent/attempts/attempt.ts";
 import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
 import type { RunMode } from "#runtime/agent/attempts/run-mode.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
@@ -22,7 +22,7 @@ const defaultQueueSize = 64;
 type FunctionMode = NonNullable<NonNullable<Run["spec"]["mode"]>["function"]>;
 
 export const functionMode = (
-  context: AttemptContext,
+  context: AttemptEffectDeps,
   attempt: Attempt,
   mode: FunctionMode,
   workers: Promise<WorkerPort>,
@@ -36,7 +36,7 @@ export const functionMode = (
   });
 
 function createFunction(
-  context: AttemptContext & { readonly workers: Promise<WorkerPort> },
+  context: AttemptEffectDeps & { readonly workers: Promise<WorkerPort> },
   attempt: Attempt,
   mode: FunctionMode,
   base: ExecuteRequest,

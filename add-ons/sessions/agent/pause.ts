@@ -1,6 +1,6 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { hasPauseRequestFailed } from "#api/sessions/pausing.ts";
-import type { Attempt, AttemptContext } from "#runtime/agent/attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "#runtime/agent/attempts/attempt.ts";
 import { writeStatus } from "#runtime/agent/attempts/attempt-status.ts";
 import { storeTimeoutMs } from "#runtime/agent/deps.ts";
 import { sleep } from "#system/ports.ts";
@@ -16,7 +16,7 @@ import { clientRetryMs, requireStore, saveSession } from "./snapshots.ts";
  * @returns undefined if the save failed. The Run's status then reports why.
  */
 export async function saveForPause(
-  context: AttemptContext,
+  context: AttemptEffectDeps,
   attempt: Attempt,
   session: Session,
   isMove: boolean,
@@ -43,7 +43,7 @@ export async function saveForPause(
   }
 }
 
-async function reportFailure(context: AttemptContext, attempt: Attempt, message: string): Promise<boolean> {
+async function reportFailure(context: AttemptEffectDeps, attempt: Attempt, message: string): Promise<boolean> {
   const { generation = 0 } = attempt.run.metadata;
   const eventAt = (now: number) => ({ type: "PAUSE_FAILED", message, generation, now }) as const;
   try {

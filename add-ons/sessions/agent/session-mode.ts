@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
-import type { Attempt, AttemptContext } from "#runtime/agent/attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "#runtime/agent/attempts/attempt.ts";
 import type { RunMode } from "#runtime/agent/attempts/run-mode.ts";
 import { providePackages } from "#runtime/agent/dependencies/provide.ts";
 import type { AgentDeps } from "#runtime/agent/deps.ts";
@@ -19,7 +19,7 @@ const defaultQueueSize = 32;
 
 type SessionSpec = NonNullable<NonNullable<Run["spec"]["mode"]>["session"]>;
 
-export function sessionMode(context: AttemptContext, attempt: Attempt, spec: SessionSpec): RunMode {
+export function sessionMode(context: AttemptEffectDeps, attempt: Attempt, spec: SessionSpec): RunMode {
   const { clock, logger, executor, files, self } = context.deps;
   const operationMs = parseDuration(spec.operationTimeout);
   return new ServiceMode(context, attempt, {
@@ -59,7 +59,7 @@ export function sessionMode(context: AttemptContext, attempt: Attempt, spec: Ses
 
 /** Returns the settings for the processes of a session in a workspace, or the event that ends the attempt. */
 async function inWorkspace(
-  context: AttemptContext,
+  context: AttemptEffectDeps,
   attempt: Attempt,
   base: ExecuteRequest,
   signal: AbortSignal,

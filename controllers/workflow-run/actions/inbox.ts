@@ -48,7 +48,7 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
     return informers.workflowActions.byIndex("target", keyOf(run)).filter(isOpen);
   }
 
-  async function actor(run: WorkflowRun, acted: WorkflowAction): Promise<void> {
+  async function recordActor(run: WorkflowRun, acted: WorkflowAction): Promise<void> {
     const patch = stamp(run, acted);
     if (patch === undefined) return;
 
@@ -103,7 +103,7 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
       reported.set(run.metadata.uid, reportedUids);
 
       const acted = open.findLast(({ result }) => result.outcome === "Succeeded");
-      if (acted !== undefined) await actor(run, acted.live);
+      if (acted !== undefined) await recordActor(run, acted.live);
 
       for (const { result, live } of open) {
         await resultWriter.writeResult(live, result);

@@ -3,9 +3,9 @@
  * Run's status from the claim to the result. It also keeps the timeout, resumes the attempt after a restart of the
  * agent, and forwards drains and moves to a service.
  *
- * The attempt statechart (`machines/attempt/machine.ts`) makes every decision. In one pass, `#send` gives it an event,
- * and `#perform` starts the effects that it returns. The result of an effect is the next event. A successful attempt
- * has these effects:
+ * The attempt statechart (`machines/attempt/machine.ts`) decides the order of the effects, and the outcome. In one pass,
+ * `#send` gives it an event, and `#perform` starts the effects that it returns. The result of an effect is the next
+ * event. A successful attempt has these effects:
  *
  * 1. `claim` stores the `Running` phase before anything starts, so that an attempt never starts twice.
  * 2. `prepare` creates the directories and fetches the source, and `stage` adds the input artifacts.
@@ -14,7 +14,11 @@
  * 5. `report` writes the result, `cleanup` and `forget` remove the files and the executor's record, and `release` frees
  *    the slot.
  *
- * A cancellation, a timeout or the loss of the assignment leads to `kill`, which aborts the running effect.
+ * A cancellation, a timeout or the loss of the assignment leads to `kill`, which aborts the running effect. A drain of
+ * an open session or function does not reach this statechart, because the service handles it.
+ *
+ * The effects have their own limits: `execute.ts` applies the grace period of a kill, `../artifacts/transfer.ts` limits
+ * the time of an upload, and `../artifacts/failed-attempt.ts` decides whether a failed attempt leaves artifacts.
  */
 
 import type { Run } from "#api/kinds/run.ts";
@@ -44,7 +48,7 @@ import { AttemptIdentity } from "../identity/attempt-identity.ts";
 import { configMapsOf, readsOwner } from "../reads/attempt-reads.ts";
 import type { MoveRequest, Service } from "../services/service.ts";
 import { sharesIn } from "../sharing/background.ts";
-import { Attempt, type AttemptContext } from "./attempt.ts";
+import { Attempt, type AttemptEffectDeps } from "./attempt.ts";
 import { reportCommit, reportOutcome, writeClaim } from "./attempt-status.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { collect, salvage } from "./collect.ts";
@@ -59,7 +63,7 @@ import { isAssignedHere } from "./run-status-writer.ts";
  */
 const endingTimeoutMs = 2 * killGraceMs + 1000;
 
-export interface RunnerContext extends AttemptContext {
+export interface RunnerContext extends AttemptEffectDeps {
   readonly createMode: CreateRunMode;
   /** Called when the runner has nothing left to do for this assignment of the Run. */
   readonly onDone: (runner: AttemptRunner) => void;

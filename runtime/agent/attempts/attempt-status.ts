@@ -10,12 +10,12 @@ import type { RunEvent } from "#machines/run/machine.ts";
 import { withUnstoredArtifacts } from "../artifacts/failed-attempt.ts";
 import { readsOf } from "../reads/attempt-reads.ts";
 import { retryTransient } from "../retry.ts";
-import { type Attempt, type AttemptContext, retryOfAttempt } from "./attempt.ts";
+import { type Attempt, type AttemptEffectDeps, retryOfAttempt } from "./attempt.ts";
 import { type WriteResult, writeTransition } from "./run-status-writer.ts";
 
 /** Writes a transition of the Run, and masks secret values in its message. */
 export async function writeStatus(
-  { deps, shutdownSignal, onWritten }: AttemptContext,
+  { deps, shutdownSignal, onWritten }: AttemptEffectDeps,
   attempt: Attempt,
   eventAt: (now: number) => RunEvent,
   isDone: (live: Run) => boolean,
@@ -32,7 +32,7 @@ export async function writeStatus(
   return written;
 }
 
-export function writeClaim(context: AttemptContext, attempt: Attempt, epoch: number): Promise<WriteResult> {
+export function writeClaim(context: AttemptEffectDeps, attempt: Attempt, epoch: number): Promise<WriteResult> {
   return writeStatus(
     context,
     attempt,
@@ -46,7 +46,7 @@ export function writeClaim(context: AttemptContext, attempt: Attempt, epoch: num
  * Records the commit of a branch or a tag, so that later attempts and the Run's owner can fetch the same commit.
  * @returns false if the Run is no longer assigned to this Pod
  */
-export async function reportCommit(context: AttemptContext, attempt: Attempt, commit: string): Promise<boolean> {
+export async function reportCommit(context: AttemptEffectDeps, attempt: Attempt, commit: string): Promise<boolean> {
   const { spec, status } = attempt.run;
   // A Run with `storeSource` has the commit as an output.
   if (!isBranchOrTag(spec.source) || spec.mode?.task?.storeSource || status?.commit !== undefined) return true;
@@ -63,7 +63,7 @@ export async function reportCommit(context: AttemptContext, attempt: Attempt, co
  * @param howKilled describes how the program ended, if it was killed
  */
 export async function reportOutcome(
-  context: AttemptContext,
+  context: AttemptEffectDeps,
   attempt: Attempt,
   outcome: AttemptOutcome,
   howKilled: string | undefined,
@@ -89,7 +89,11 @@ export async function reportOutcome(
   }
 }
 
-async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: AttemptOutcome): Promise<AttemptEvent> {
+async function writeOutcome(
+  context: AttemptEffectDeps,
+  attempt: Attempt,
+  outcome: AttemptOutcome,
+): Promise<AttemptEvent> {
   // This comes after the upload, which opens the files that the program has moved or linked into its artifacts.
   const reads = await readsOf(context.deps, attempt);
   const written = await writeStatus(

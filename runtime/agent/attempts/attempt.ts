@@ -14,7 +14,7 @@ import type { MissingAdvice } from "../tasks/missing-name.ts";
 import { layoutOf } from "./prepare.ts";
 
 /** What an attempt needs from its agent. */
-export interface AttemptContext extends AttemptDeps {
+export interface AttemptEffectDeps extends AttemptDeps {
   readonly workspaces: Workspaces;
   /** Aborted when the agent stops. Nothing may happen after that. */
   readonly shutdownSignal: AbortSignal;

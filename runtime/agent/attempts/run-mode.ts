@@ -5,7 +5,7 @@
  */
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { MoveRequest, Service } from "../services/service.ts";
-import type { Attempt, AttemptContext } from "./attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "./attempt.ts";
 import type { PreparedAttempt } from "./prepare.ts";
 
 /** The part of an attempt that depends on what the Run is for. The runner does everything before and after it. */
@@ -23,7 +23,7 @@ export interface RunMode {
   follow(control: AttemptControl): void;
 }
 
-export type CreateRunMode = (context: AttemptContext, attempt: Attempt) => RunMode;
+export type CreateRunMode = (context: AttemptEffectDeps, attempt: Attempt) => RunMode;
 
 export interface ServiceControl {
   readonly service: Service | undefined;

@@ -1,12 +1,12 @@
 import type { RunInstall } from "#api/kinds/run-inputs.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import type { ProgramEnvironment } from "#runtime/references/environment.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import type { MissingAdvice } from "../tasks/missing-name.ts";
 import type { ProjectSource } from "./source.ts";
 
 /** An attempt of a task or a function that needs the packages of its project. */
-export interface InstallContext extends AttemptContext {
+export interface InstallContext extends AttemptEffectDeps {
   readonly attempt: Attempt;
   /** For a function, these settings come from its own fields. */
   readonly install: RunInstall;

@@ -8,7 +8,7 @@ import type { RunLog } from "#runtime/logs/run-log.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { errorMessage } from "#util/error-message.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
 import { lossEvent } from "../attempts/execute.ts";
 import { withExemption, withPackages } from "./context.ts";
@@ -23,7 +23,7 @@ class FencedError extends Error {
 
 /** Returns the request of the program with access to the packages, or the event that ends the attempt. */
 export async function providePackages(
-  context: AttemptContext,
+  context: AttemptEffectDeps,
   attempt: Attempt,
   base: ExecuteRequest,
   signal: AbortSignal,
@@ -81,7 +81,7 @@ export async function providePackages(
   }
 }
 
-async function report(context: AttemptContext, attempt: Attempt, type: "INSTALL" | "INSTALLED"): Promise<void> {
+async function report(context: AttemptEffectDeps, attempt: Attempt, type: "INSTALL" | "INSTALLED"): Promise<void> {
   const { assignmentEpoch, phase } = attempt.run.status ?? {};
   // A restarted agent provides the packages of an open session again, and an open session has no such status.
   if (phase === "Ready" || phase === "Finalizing") return;

@@ -12,7 +12,7 @@ import { only } from "#stores/streams.ts";
 import { sha256 } from "#util/hash.ts";
 import { isInside } from "#util/paths.ts";
 import { withStore } from "../artifacts/transfer.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import type { AgentDeps } from "../deps.ts";
 import { InstallFailedError } from "./errors.ts";
 import { hashesBelow, type Project, ProjectReader } from "./project.ts";
@@ -31,7 +31,7 @@ export interface ProjectSource {
 
 /** The working directory would not do: a program can edit it, and would then choose the packages of other Runs. */
 export function artifactSource(
-  context: AttemptContext,
+  context: AttemptEffectDeps,
   attempt: Attempt,
   artifact: ArtifactRef,
   signal: AbortSignal,

@@ -4,7 +4,7 @@ import { isTransient } from "#kube/transport.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { MissingReferenceError } from "#runtime/references/port.ts";
 import { sleep } from "#system/ports.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import type { AgentDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 import { type TokenIssuer, tokenLifetimeSeconds } from "./token-issuer.ts";
@@ -25,7 +25,7 @@ export class AttemptIdentity {
   readonly #signal: AbortSignal;
   #tokens: readonly string[] = [];
 
-  constructor({ deps, shutdownSignal }: AttemptContext, attempt: Attempt, request: IdentityRequest) {
+  constructor({ deps, shutdownSignal }: AttemptEffectDeps, attempt: Attempt, request: IdentityRequest) {
     this.#deps = deps;
     this.#attempt = attempt;
     this.#request = request;

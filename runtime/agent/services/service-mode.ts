@@ -5,7 +5,7 @@ import { asError } from "#kube/outcome.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { RunEvent } from "#machines/run/machine.ts";
 import type { Breach, ExecuteRequest } from "#runtime/executor-client.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
 import { executeRequest, killAttempt } from "../attempts/execute.ts";
 import { type PreparedAttempt, reloadVariables } from "../attempts/prepare.ts";
@@ -30,11 +30,11 @@ export class ServiceMode implements RunMode {
   readonly isResumable = true;
   readonly isService = true;
   host: ServiceHost | undefined;
-  readonly #context: AttemptContext;
+  readonly #context: AttemptEffectDeps;
   readonly #attempt: Attempt;
   readonly #definition: ServiceDefinition;
 
-  constructor(context: AttemptContext, attempt: Attempt, definition: ServiceDefinition) {
+  constructor(context: AttemptEffectDeps, attempt: Attempt, definition: ServiceDefinition) {
     this.#context = context;
     this.#attempt = attempt;
     this.#definition = definition;

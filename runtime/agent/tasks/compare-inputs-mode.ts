@@ -9,7 +9,7 @@ import { Lookup } from "#runtime/references/lookup.ts";
 import { MissingReferenceError } from "#runtime/references/port.ts";
 import { ArtifactInvalidError, ArtifactMissingError, StoreUnavailableError } from "#stores/port.ts";
 import { withStore } from "../artifacts/transfer.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import type { CreateRunMode } from "../attempts/run-mode.ts";
 
 const maxLoggedPaths = 1000;
@@ -26,7 +26,7 @@ export const compareInputsMode: CreateRunMode = (context, attempt) => ({
   follow: (control) => control.runEffect((signal) => compare(context, attempt, signal)),
 });
 
-async function compare(context: AttemptContext, attempt: Attempt, signal: AbortSignal): Promise<AttemptEvent> {
+async function compare(context: AttemptEffectDeps, attempt: Attempt, signal: AbortSignal): Promise<AttemptEvent> {
   const { files, artifactLimits } = context.deps;
   const { run, layout } = attempt;
   const refs = (run.spec.artifactInputs ?? []).map(({ ref }) => ref);
@@ -63,14 +63,18 @@ async function compare(context: AttemptContext, attempt: Attempt, signal: AbortS
 const wordsOf = ({ spec }: Run, variable: string): string[] =>
   spec.env?.find(({ name }) => name === variable)?.value?.split(" ") ?? [];
 
-async function findInstallations({ pools }: AttemptContext, { run }: Attempt, signal: AbortSignal): Promise<string[]> {
+async function findInstallations(
+  { pools }: AttemptEffectDeps,
+  { run }: Attempt,
+  signal: AbortSignal,
+): Promise<string[]> {
   const wanted = wordsOf(run, installationsVariable);
   const entries = wanted.length > 0 ? await pools.storedInstallations?.entries(signal) : undefined;
   return entries?.map(installationHash).filter((hash) => wanted.includes(hash)) ?? [];
 }
 
 /** Omits the values that the Runtime does not list, so that the other values can still be compared. */
-async function hashConfigMaps({ deps }: AttemptContext, { run }: Attempt): Promise<Record<string, string>> {
+async function hashConfigMaps({ deps }: AttemptEffectDeps, { run }: Attempt): Promise<Record<string, string>> {
   const lookup = new Lookup(deps.references, deps.self.runtime);
   const hashes = new Map<string, string>();
   for (const word of wordsOf(run, configMapKeysVariable)) {

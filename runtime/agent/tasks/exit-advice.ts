@@ -6,14 +6,14 @@ import type { ExecutionExit } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { missingGitDataAdvice } from "#runtime/source/missing-git-data.ts";
 import { parseTime } from "#util/time.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import { deniedTmpAdvice } from "./denied-tmp.ts";
 import { missingName } from "./missing-name.ts";
 
 const maxNamedPackages = 5;
 
 export async function adviseOnExit(
-  context: AttemptContext,
+  context: AttemptEffectDeps,
   attempt: Attempt,
   { exitCode }: ExecutionExit,
   log: RunLog,
@@ -38,7 +38,11 @@ function missingHint({ missingCommandAdvice }: Attempt, log: RunLog): string | u
   return name && missingCommandAdvice?.(name, stderr.includes("No module named"));
 }
 
-async function gitHint({ deps }: AttemptContext, { run, layout }: Attempt, log: RunLog): Promise<string | undefined> {
+async function gitHint(
+  { deps }: AttemptEffectDeps,
+  { run, layout }: Attempt,
+  log: RunLog,
+): Promise<string | undefined> {
   const advice = initialInputOf(run.spec) && missingGitDataAdvice(log.recentOutput());
   if (advice === undefined) return undefined;
 
@@ -47,7 +51,7 @@ async function gitHint({ deps }: AttemptContext, { run, layout }: Attempt, log: 
   return repository === undefined ? advice : undefined;
 }
 
-async function machineWarning({ deps }: AttemptContext, { run }: Attempt): Promise<string | undefined> {
+async function machineWarning({ deps }: AttemptEffectDeps, { run }: Attempt): Promise<string | undefined> {
   const startedAt = parseTime(run.status?.startTime);
   if (run.spec.install !== undefined || startedAt === undefined) return undefined;
 

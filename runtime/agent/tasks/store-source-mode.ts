@@ -5,7 +5,7 @@ import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { isDirectory } from "#runtime/artifacts/stage.ts";
 import { checkoutWarnings } from "#runtime/source/checkout-warnings.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import { sourceDirectory } from "../attempts/prepare.ts";
 import type { CreateRunMode } from "../attempts/run-mode.ts";
 
@@ -23,7 +23,7 @@ export const storeSourceMode: CreateRunMode = (context, attempt) => {
   };
 };
 
-async function writeResults({ deps }: AttemptContext, attempt: Attempt, commit: string): Promise<AttemptEvent> {
+async function writeResults({ deps }: AttemptEffectDeps, attempt: Attempt, commit: string): Promise<AttemptEvent> {
   const { files, artifactLimits } = deps;
   const { run, layout } = attempt;
   const { repoURL, commitSHA = "HEAD" } = run.spec.source ?? {};

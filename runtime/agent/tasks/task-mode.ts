@@ -2,7 +2,7 @@ import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import { hasNoResults } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
 import { describeReplacedLinks } from "#runtime/artifacts/replaced-links.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
 import type { AttemptControl, CreateRunMode } from "../attempts/run-mode.ts";
 import { type CacheServerDeps, serveCaches } from "../caches/cache-server.ts";
@@ -41,7 +41,7 @@ export const taskMode: CreateRunMode = (context, attempt) => ({
 });
 
 /** Returns undefined unless the Run asks for caches, and the Runtime keeps them. */
-function cacheServerOf({ deps, pools }: AttemptContext, { run, layout }: Attempt): CacheServerDeps | undefined {
+function cacheServerOf({ deps, pools }: AttemptEffectDeps, { run, layout }: Attempt): CacheServerDeps | undefined {
   const { caches } = deps;
   const scopes = run.spec.mode?.task?.cache?.scopes;
   if (scopes === undefined || !caches?.budgetBytes) return undefined;
@@ -52,7 +52,7 @@ function cacheServerOf({ deps, pools }: AttemptContext, { run, layout }: Attempt
  * Logs a task's output and reports its exit. This continues while the program is being killed, so its last output is
  * logged.
  */
-async function followTask(context: AttemptContext, attempt: Attempt, control: AttemptControl): Promise<void> {
+async function followTask(context: AttemptEffectDeps, attempt: Attempt, control: AttemptControl): Promise<void> {
   const { deps, shutdownSignal } = context;
   try {
     if (attempt.tokensMasked) await attempt.tokensMasked;

@@ -3,7 +3,7 @@ import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { errorMessage } from "#util/error-message.ts";
-import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
 import { sourceDirectory } from "../attempts/prepare.ts";
 import type { InstallContext, Provided } from "../dependencies/context.ts";
 import { InstallFailedError, InstallInterruptedError, installFailureReason } from "../dependencies/errors.ts";
@@ -20,7 +20,7 @@ export type InstallDependencies = (
 const languages = { "worker.py": "python", "worker.mjs": "node", "worker.sh": undefined } as const;
 
 export const dependencyInstaller =
-  (context: AttemptContext, attempt: Attempt, base: ExecuteRequest): InstallDependencies =>
+  (context: AttemptEffectDeps, attempt: Attempt, base: ExecuteRequest): InstallDependencies =>
   async (handler, hooks) => {
     const language = languages[handler.program];
     if (language === undefined) return handler;
@@ -36,7 +36,7 @@ export const dependencyInstaller =
   };
 
 async function provide(
-  context: AttemptContext & Pick<InstallContext, "attempt" | "base" | "note" | "signal">,
+  context: AttemptEffectDeps & Pick<InstallContext, "attempt" | "base" | "note" | "signal">,
   language: InstallContext["install"]["language"],
 ): Promise<Provided | undefined> {
   const { deps, attempt } = context;

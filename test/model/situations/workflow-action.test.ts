@@ -10,7 +10,7 @@ import { timestamp } from "#util/time.ts";
 import { applyActions } from "#workflows/actions/apply.ts";
 import { requestObservers } from "#workflows/actions/observe-request.ts";
 import { findRejection } from "#workflows/actions/rejection.ts";
-import { type ActionRequest, planRequest } from "#workflows/actions/request.ts";
+import { type ActionContext, planRequest } from "#workflows/actions/request.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { freeBytes, freeBytesForInputs } from "#workflows/runs/status-budget.ts";
 import { checkAttempt, generateCases } from "../actions/check-attempt.ts";
@@ -39,7 +39,7 @@ function requestIn({
   hasShell,
   isContinued,
   workflow: definition = workflow,
-}: RequestCase): ActionRequest {
+}: RequestCase): ActionContext {
   const compiled = compileWorkflow(definition);
   const plan = compiled.ok ? compiled.plan : expect.unreachable(JSON.stringify(compiled.errors));
   const shell = hasShell && shellIn({ metadata, spec: {} });
