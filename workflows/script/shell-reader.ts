@@ -7,6 +7,7 @@ import type { Site } from "./shell-values.ts";
 import { metacharacter, type WordSink } from "./shell-words.ts";
 
 const arithmeticOperators = new Set(["-eq", "-ne", "-lt", "-le", "-gt", "-ge"]);
+const groupChanges: Readonly<Record<string, number>> = { "(": 1, ")": -1 };
 
 /** Parses enough of a shell script to know how each expression is quoted and which command it belongs to. */
 export class ShellReader extends ShellDocuments {
@@ -61,18 +62,22 @@ export class ShellReader extends ShellDocuments {
       else if (char === "\n") this.#readLineEnd(list);
       else if (char === "[" && startsAssignment(list)) this.#readIndex(list);
       else if (char === "#" && list.word === undefined) this.readComment();
-      else if (char === "(") this.#readOpening(list);
       else if (char === ")") {
         if (this.#readClosing(list, opened)) return;
-      } else if (char === "<" || char === ">") this.#readRedirection(list);
-      else if (char === "&" && this.text[this.at + 1] === ">") {
-        this.#finishWord(list);
-        this.at++;
-      } else if (char === ";" || char === "&" || char === "|") this.#readSeparator(list);
+      } else if (/[(<>;&|]/.test(char)) this.#readOperator(list);
       else this.readPiece(list);
     }
 
     this.#finishAtEnd(list, opened);
+  }
+
+  #readOperator(list: ShellList): void {
+    if (this.char === "(") this.#readOpening(list);
+    else if (this.char === "<" || this.char === ">") this.#readRedirection(list);
+    else if (this.char === "&" && this.text[this.at + 1] === ">") {
+      this.#finishWord(list);
+      this.at++;
+    } else this.#readSeparator(list);
   }
 
   /** Whether the current word ends here without a blank, and may change how the next character is read. */
@@ -223,6 +228,22 @@ export class ShellReader extends ShellDocuments {
   #readTest(command: ShellCommand): void {
     const start = this.at;
     const first = this.placements.length;
+    for (;;) {
+      const word = this.#readTestWord(command);
+      if (word.text === "]]" && !word.quoted) break;
+      if (this.done) this.fail("this [[ is not closed", start);
+      if (word.text !== "" || word.quoted) command.add(word);
+
+      this.at++;
+    }
+
+    if (!command.args.some((text) => arithmeticOperators.has(text))) return;
+
+    for (let index = first; index < this.placements.length; index++) this.placements[index] = rejections.calculatedTest;
+  }
+
+  /** Reads up to the next character that separates the words of a test. */
+  #readTestWord(command: ShellCommand): Word {
     let word: Word = { text: "", quoted: false };
     const sink: WordSink = {
       append: (text, quoted) => {
@@ -230,29 +251,20 @@ export class ShellReader extends ShellDocuments {
       },
       rejection: () => command.rejection(word),
     };
+    const isRegExp = command.args.at(-1) === "=~";
     for (let groups = 0; ; ) {
       if (this.spanAt()) {
         this.place(sink.rejection() ?? shellPlacements.unquoted);
         sink.append(valuePlaceholder, true);
-      } else if (command.args.at(-1) === "=~" && (groups > 0 ? metacharacter : /[(|]/).test(this.char)) {
+      } else if (isRegExp && (groups > 0 ? metacharacter : /[(|]/).test(this.char)) {
         // A regular expression is one word, and its groups can contain any character.
-        groups += this.char === "(" ? 1 : this.char === ")" ? -1 : 0;
+        groups += groupChanges[this.char] ?? 0;
         sink.append(this.text[this.at++] ?? "", true);
       } else if (this.startsWith("<(") || this.startsWith(">(")) this.#readProcess(sink);
-      else if (this.done || metacharacter.test(this.char)) {
-        if (word.text === "]]" && !word.quoted) break;
-        if (this.done) this.fail("this [[ is not closed", start);
-        if (word.text !== "" || word.quoted) command.add(word);
-
-        word = { text: "", quoted: false };
-        this.at++;
-      } else if (this.char === "#" && word.text === "" && !word.quoted) this.readComment();
+      else if (this.done || metacharacter.test(this.char)) return word;
+      else if (this.char === "#" && word.text === "" && !word.quoted) this.readComment();
       else this.readPiece(sink);
     }
-
-    if (!command.args.some((text) => arithmeticOperators.has(text))) return;
-
-    for (let index = first; index < this.placements.length; index++) this.placements[index] = rejections.calculatedTest;
   }
 }
 

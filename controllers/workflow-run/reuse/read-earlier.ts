@@ -11,17 +11,10 @@ import { type ControllerRevision, namespaces } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { inSlices } from "#system/in-slices.ts";
 import { readRevision } from "#workflows/actions/changed-templates.ts";
-import { type CompiledRun, compilingRun, storedDefinition } from "#workflows/reuse/compiled-run.ts";
+import { compilingRun, storedDefinition } from "#workflows/reuse/compiled-run.ts";
 import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
 import { inheritedMetadata } from "#workflows/reuse/inherited-metadata.ts";
-import { type Graph, type ObservedState, planIn } from "../run/context.ts";
-
-/** What a live read has found. Without `run`, the run exists neither in the cluster nor in the archive. */
-export interface EarlierRun {
-  readonly run?: WorkflowRun;
-  /** Absent if the run's definition is lost or no longer valid. */
-  readonly compiled?: CompiledRun | undefined;
-}
+import { type EarlierRun, type Graph, type ObservedState, planIn } from "../run/context.ts";
 
 type Deps = Pick<ControllerDeps, "client" | "clock" | "archive" | "archiver">;
 

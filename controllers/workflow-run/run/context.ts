@@ -10,10 +10,16 @@ import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { EarlierWork } from "#workflows/actions/attempt.ts";
 import type { InputValue } from "#workflows/inputs/inputs.ts";
 import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
-import type { Definition } from "#workflows/reuse/compiled-run.ts";
+import type { CompiledRun, Definition } from "#workflows/reuse/compiled-run.ts";
 import { runValues } from "#workflows/values/values.ts";
 import type { GroupEvents } from "../concurrency/groups.ts";
-import type { EarlierRun } from "../reuse/read-earlier.ts";
+
+/** The run that `spec.reuse` names. Without `run`, the run exists neither in the cluster nor in the archive. */
+export interface EarlierRun {
+  readonly run?: WorkflowRun;
+  /** Absent if the run's definition is lost or no longer valid. */
+  readonly compiled?: CompiledRun | undefined;
+}
 
 /**
  * The result of looking up a child by name: it belongs to this run, it has a different owner, or a live read confirmed
