@@ -20,10 +20,10 @@ test.each(lifecycles)("every test that the page of $name links to exists", (life
 
 test.each(lifecycles)(
   "the page of $name has diagram, writers, every reason with its meaning, and tests",
-  ({ name, machine }) => {
+  ({ name, machine, persistence }) => {
     const page = files.get(`docs/statecharts/${name}.md`) ?? "";
     expect(page).toContain(`](${name}.svg)`);
-    for (const heading of ["States", "Transitions", "Allowed phase changes", "Reasons", "Tests"]) {
+    for (const heading of ["States", "Transitions", "Reasons", "Tests"]) {
       expect(page).toContain(`\n## ${heading}\n`);
     }
     expect(page.includes("\n## Allowed phase changes\n")).toBe(persistence !== undefined);
