@@ -66,7 +66,6 @@ export const reuseGuards = {
 /** Returns a branch that fails the run. None of the author's jobs has started at that point. */
 function failsIf<const Guard extends keyof typeof reuseGuards>(
   type: Guard,
-  description: string,
   explain: (event: ReuseFacts) => string | undefined,
 ) {
   function failReuse(fields: WorkflowRunFields, event: ReuseFacts): WorkflowRunFields {
@@ -79,12 +78,14 @@ function failsIf<const Guard extends keyof typeof reuseGuards>(
     guard: { type, params: facts<ReuseFacts> },
     target: "Failed",
     actions: write(failReuse),
-    description,
     meta: { writer: "controller", reason: "CannotReuse" },
   } as const;
 }
 
 const explainMismatch = ({ mismatch }: ReuseFacts) => mismatch?.message;
+const explainFetch = ({ endedFetch }: ReuseFacts) =>
+  endedFetch && `the source is not available: ${notSucceeded(`job ${sourceJobId}`, endedFetch)}`;
+const explainLoss = ({ artifactLoss }: ReuseFacts) => `a job cannot be kept, because ${artifactLoss}; start a new run`;
 
 function adopt(fields: WorkflowRunFields, { plan }: ReuseFacts): WorkflowRunFields {
   const { jobs = {}, concurrency = [] } = fields;
@@ -97,20 +98,30 @@ function confirm({ reuse, ...fields }: WorkflowRunFields): WorkflowRunFields {
 
 /** The branches of REUSE_SEEN. */
 export const followsReuse = [
-  failsIf("earlierRunIsMissing", "The earlier run was deleted, so its results cannot be adopted.", explainMismatch),
-  failsIf("earlierRunWasRetried", "A Retry has made the results of the earlier run obsolete.", explainMismatch),
-  failsIf("earlierRunIsIneligible", "The earlier run no longer qualifies for reuse.", explainMismatch),
-  failsIf(
-    "sourceIsUnavailable",
-    "The run has no source to compare with the source of the earlier run.",
-    ({ endedFetch }) => endedFetch && `the source is not available: ${notSucceeded(`job ${sourceJobId}`, endedFetch)}`,
-  ),
-  failsIf("planContradictsRequest", "No plan can satisfy the run's lists of jobs.", ({ rejection }) => rejection),
-  failsIf(
-    "adoptedArtifactIsLost",
-    "A job that the plan keeps has lost an artifact.",
-    ({ artifactLoss }) => `a job cannot be kept, because ${artifactLoss}; start a new run`,
-  ),
+  {
+    ...failsIf("earlierRunIsMissing", explainMismatch),
+    description: "The earlier run was deleted, so its results cannot be adopted.",
+  },
+  {
+    ...failsIf("earlierRunWasRetried", explainMismatch),
+    description: "A Retry has made the results of the earlier run obsolete.",
+  },
+  {
+    ...failsIf("earlierRunIsIneligible", explainMismatch),
+    description: "The earlier run no longer qualifies for reuse.",
+  },
+  {
+    ...failsIf("sourceIsUnavailable", explainFetch),
+    description: "The run has no source to compare with the source of the earlier run.",
+  },
+  {
+    ...failsIf("planContradictsRequest", ({ rejection }) => rejection),
+    description: "No plan can satisfy the run's lists of jobs.",
+  },
+  {
+    ...failsIf("adoptedArtifactIsLost", explainLoss),
+    description: "A job that the plan keeps has lost an artifact.",
+  },
   {
     guard: { type: "hasNewPlan", params: facts<ReuseFacts> },
     actions: write(adopt),
