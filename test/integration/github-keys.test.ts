@@ -86,13 +86,13 @@ test.concurrent.each([
   ]);
 });
 
-test.concurrent("a malformed entry is only a warning if no later step must run", async () => {
-  const steps = [{ id: "write", run: "printf 'horse\\nKEPT=1\\n' >> $KRUNTIME_ENV" }, cleanup];
-  expect((await ended("warned", { a: job(steps) }))?.jobs?.a).toMatchObject({
-    phase: "Succeeded",
-    steps: [{}, { outputs: { seen: "1," } }],
+test.concurrent("a malformed entry fails its step before a conditional step can miss the variable", async () => {
+  const write = { run: "printf 'KEPT=1\\nTARGET staging\\n' >> $KRUNTIME_ENV" };
+  const deploy = { if: "run.attempt == 1", run: 'echo "deploying to ${TARGET:-production}"' };
+  expect((await ended("conditional", { a: job([write, deploy, cleanup]) }))?.jobs?.a).toMatchObject({
+    phase: "Failed",
+    steps: [{ reason: "OutputsInvalid" }, { phase: "Skipped" }, { outputs: { seen: "1," } }],
   });
-  expect((await krt("logs", "wfr/warned")).err).toMatch(/^a\/write +\* warning: .*KRUNTIME_ENV.*line 1.*\n$/);
 });
 
 const title = "${{ steps.read.outputs.title }}";

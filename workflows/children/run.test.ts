@@ -123,7 +123,7 @@ test("a child Run belongs to its WorkflowRun, has its labels, its workspace and 
     spec: {
       runtime: "bash",
       source: { inline: "set -eo pipefail; echo hi" },
-      mode: { task: { shared: { maskedSecret: "workflow-secrets" } } },
+      mode: { task: { shared: { maskedSecret: "workflow-secrets", strict: true } } },
       workspace: { name: "ws", kind: "PersistentWorkspace", apiGroup: "kruntimes.io/v1alpha1" },
       artifactInputs: [artifact],
     },

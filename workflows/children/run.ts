@@ -49,8 +49,6 @@ export interface ChildRunInput extends ValueOrigins {
   readonly values: ContextValues;
   /** Returns the values from which the inputs of an Action or a called Workflow were computed. */
   readonly outerValues?: () => readonly ContextValues[];
-  /** Whether a later step depends on the variables that this step exports. */
-  readonly hasDependentStep?: boolean;
   readonly env: Env;
   /** For a step of an Action, the names of the variables that the calling step sets. */
   readonly callerEnvNames?: Iterable<string> | undefined;
@@ -98,7 +96,7 @@ export function childRun(input: ChildRunInput): ChildRunResult {
     // Rolling upgrade from 0.6.0: its agents mask only the Secrets that a Run names.
     maskedSecret: workflowSecrets,
     ...(ownEnv.length > 0 && { ownEnv }),
-    ...(input.hasDependentStep && { strict: true }),
+    strict: true,
   };
   const { source } = compiled.script;
   const importsModules = language === "python" && text.text.includes("import");

@@ -76,7 +76,7 @@ test("a Run shows how far its job has come, and what the later steps need from i
     expect(metadata.annotations?.[annotations.sequence]).toBe(sequence > 0 ? `${sequence}` : undefined);
     expect(metadata.annotations?.[annotations.queueTime]).toBe(sequence > 0 ? undefined : timestamp(now + 3));
     expect(metadata.annotations?.[annotations.handoffSeconds]).toBe(handoffSecondsBefore(remaining));
-    expect(spec.mode?.task?.shared?.strict === true).toBe(remaining.includes("script"));
+    expect(spec.mode?.task?.shared?.strict).toBe(true);
   }));
 
 test("the first Runs of jobs and instances that start together queue in the order of the file", () =>

@@ -4,7 +4,7 @@ import { resolveArtifacts } from "#workflows/artifacts/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/children/run.ts";
 import { workspaceNameOf } from "#workflows/children/workspace.ts";
 import type { ContextValues } from "#workflows/expressions/evaluate.ts";
-import { chainOf, type StepPlan, stepsOf } from "#workflows/plan.ts";
+import { chainOf, stepsOf } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { installOf } from "#workflows/source/install.ts";
 import { sourceInputs } from "#workflows/source/source.ts";
@@ -25,18 +25,6 @@ import { outerValues, ownValues, stepEnv } from "./scope.ts";
  */
 const isFirstToRun = ({ action, scope, step }: StepContext): boolean =>
   action === undefined || scope.steps.slice(0, step.index).every(({ runName }) => runName === undefined);
-
-/**
- * Whether the job can succeed only if a later program runs, which would miss a variable that this step fails to export.
- */
-function hasDependentStep({ scope, step, action }: StepContext): boolean {
-  return scope.plans.slice(step.index + 1).some(mustRunProgram) || (action !== undefined && hasDependentStep(action));
-}
-
-function mustRunProgram({ if: condition, continueOnError, work }: StepPlan): boolean {
-  if (condition !== undefined || continueOnError !== false) return false;
-  return work.kind === "action" ? work.plan.steps.some(mustRunProgram) : work.kind !== "gate";
-}
 
 function callerValues(context: StepContext): ContextValues[] {
   const outer = context.action && outerValues(context.action.scope);
@@ -106,7 +94,6 @@ export function buildRun(context: StepContext): ChildRunResult {
     outerValues: () => callerValues(context),
     literals: () => literalValues(context.plan, job, parent ? [parent, step] : [step]),
     untrusted: untrustedText(context.root ?? run),
-    hasDependentStep: hasDependentStep(context),
     env: { ...inherited.env, ...env.env },
     callerEnvNames: parent?.env.keys(),
     artifactInputs: listed,
