@@ -1,5 +1,4 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { scheduleWarnings } from "#workflows/schedules/scheduled-run.ts";
 import { changedByYaml } from "#workflows/warnings/changed-by-yaml.ts";
 import { skippedJobWarnings } from "#workflows/warnings/skipped-jobs.ts";
 import type { Warning } from "./verdict.ts";
@@ -8,5 +7,4 @@ import type { Warning } from "./verdict.ts";
 export const definitionWarnings = (spec: WorkflowSpec): Warning[] => [
   ...changedByYaml(spec),
   ...skippedJobWarnings(spec),
-  ...scheduleWarnings(spec),
 ];

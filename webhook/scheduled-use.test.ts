@@ -62,7 +62,7 @@ test("adding a webhook requires permission to create WorkflowRuns", async () => 
   });
 });
 
-test("a schedule's input with an expression that is not evaluated is admitted with a warning", async () => {
+test("a schedule's input with a misspelled expression is rejected", async () => {
   const inputs = { typo: "${{ run.scheduled_date }}", date: "${{ run.scheduled-date }}" };
   const job = { "runs-on": "bash", steps: [{ run: "true" }] };
   const { metadata, spec } = workflow("new", job, { schedule: [{ cron: "@daily", inputs }] });
@@ -70,7 +70,7 @@ test("a schedule's input with an expression that is not evaluated is admitted wi
   const request = { operation: "CREATE", kind: "Workflow", namespace: "n", requester: { username: "author" } } as const;
   const deps = { controller, lookups: lookups({ mayStart: async () => ({ allowed: true }) }) };
   expect(await review({ ...request, object }, deps)).toMatchObject({
-    kind: "admitted",
-    warnings: [expect.stringContaining("spec.on.schedule[0].inputs.typo: the value is passed as text")],
+    kind: "invalid",
+    errors: expect.arrayContaining([expect.objectContaining({ path: "spec.on.schedule[0].inputs.typo" })]),
   });
 });

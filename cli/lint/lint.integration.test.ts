@@ -322,15 +322,6 @@ const optionalJob = `jobs:
 
 test.each([
   [
-    "an input of a schedule that is not evaluated",
-    object(
-      "Workflow",
-      "ci",
-      `inputs: {day: {}}\non: {schedule: [{cron: "@daily", inputs: {day: "\${{ run.date }}"}}]}\njobs: {a: {${steps}}}`,
-    ),
-    /^ci\.yaml:6:45: warning: .*inputs\.day: the value is passed as text/,
-  ],
-  [
     "a number that kubectl changes",
     object("Action", "a", 'env: {V: 1.10, QUOTED: "1.10"}\nsteps: [{run: make}]'),
     /^ci\.yaml:5:9: warning: .*spec\.env\.V: YAML read this value as the number 1\.1,/,

@@ -131,8 +131,10 @@ function* compileGraph(spec: Spec, compileOptions: CompileOptions, uses: Uses): 
   const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(compileOptions.path, "env"));
   const { errors: headErrors, ...head } = compileHead(spec, scopes.head, compileOptions.path);
   errors.push(...inputErrors, ...envErrors, ...headErrors, ...idErrors, ...graphErrors);
+  // A run that has started does not use the schedule, which 0.6.0 checked less strictly.
+  const schedule = hasFirstRules(compileOptions) ? [] : on.schedule;
   errors.push(
-    ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(compileOptions.path, "on", "schedule", at))),
+    ...schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(compileOptions.path, "on", "schedule", at))),
   );
   if (on.webhook) compileWebhook(on.webhook, inputs, compileOptions.path, errors);
 

@@ -141,22 +141,6 @@ export function scheduleErrors(
   return values.ok ? [] : values.errors;
 }
 
-/**
- * Only an input that uses the scheduled time is evaluated. Every other input is text, even if it contains `${{`.
- */
-const usesScheduledTime = (value: unknown): value is string =>
-  typeof value === "string" && /\brun(\.|\[')scheduled-(time|date)/i.test(value);
-
-/** Warns of the inputs that look like expressions but are not evaluated. */
-export function scheduleWarnings(spec: Workflow["spec"]): string[] {
-  const problem = "the value is passed as text, because it uses neither run.scheduled-time nor run.scheduled-date";
-  return plainTriggers(spec).schedule.flatMap(({ inputs = {} }, index) =>
-    Object.entries(inputs)
-      .filter(([, value]) => typeof value === "string" && value.includes("${{") && !usesScheduledTime(value))
-      .map(([name]) => `${under("spec.on.schedule", index, "inputs", name)}: ${problem}`),
-  );
-}
-
 function evaluateInputs({ inputs = {} }: Schedule, scheduledTime: string, path: string) {
   // The controller creates these runs, so admission could not check the author's permission to read the artifact.
   const errors = inputArtifacts(inputs).map(([name]) =>
@@ -170,7 +154,7 @@ function evaluateInputs({ inputs = {} }: Schedule, scheduledTime: string, path: 
   }
 
   const values = Object.entries(inputs).map(
-    ([name, value]) => [name, usesScheduledTime(value) ? evaluate(value, under(path, name)) : value] as const,
+    ([name, value]) => [name, typeof value === "string" ? evaluate(value, under(path, name)) : value] as const,
   );
   return { inputs: Object.fromEntries(values), errors };
 }
