@@ -2,11 +2,15 @@
 
 import type { Kind } from "#api/crd/kinds.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { Action, Workflow } from "#api/kinds/workflow.ts";
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import { allOf, type Check, onCreate, type Review, type ReviewDeps, type WebhookAddOn } from "./check.ts";
 import { warnOfInertFields } from "./inert-fields.ts";
 import { checkRetryArtifacts, checkRunArtifacts } from "./input-artifacts.ts";
 import { checkIsolatedWorkspace } from "./isolated-workspace.ts";
+import { checkLongNumbers } from "./long-numbers.ts";
 import { checkLostInputs, checkLostRetryInputs, checkLostWorkflowInputs } from "./lost-artifacts.ts";
 import { checkRestored } from "./restored.ts";
 import { checkReuse } from "./reuse.ts";
@@ -26,13 +30,25 @@ const checks: Partial<Record<Kind, Check<never>>> = {
   Runtime: checkStoreChange,
   PersistentWorkspace: (request: Review<never>, deps) =>
     (request.operation === "UPDATE" ? checkSave : onCreate(checkIsolatedWorkspace, checkRestore))(request, deps),
-  Workflow: allOf(checkWorkflowSource, checkWorkflow),
-  Action: checkAction,
+  Workflow: allOf<Workflow>(checkLongNumbers, checkWorkflowSource, checkWorkflow),
+  Action: allOf<Action>(checkLongNumbers, checkAction),
   WorkflowRun: allOf(
     warnOfInertFields,
-    onCreate(checkReuse, checkRunArtifacts, checkLostWorkflowInputs, checkSubmittedSources, checkWorkflowRun),
+    onCreate<WorkflowRun>(
+      checkLongNumbers,
+      checkReuse,
+      checkRunArtifacts,
+      checkLostWorkflowInputs,
+      checkSubmittedSources,
+      checkWorkflowRun,
+    ),
   ),
-  WorkflowAction: onCreate(checkRetryArtifacts, checkLostRetryInputs, checkWorkflowAction),
+  WorkflowAction: onCreate<WorkflowAction>(
+    checkLongNumbers,
+    checkRetryArtifacts,
+    checkLostRetryInputs,
+    checkWorkflowAction,
+  ),
 };
 
 export interface AdmissionDeps extends ReviewDeps {

@@ -5,7 +5,7 @@ import { jsonBytes } from "#util/json.ts";
 import { type FieldError, formatErrors } from "#workflows/compile/field-error.ts";
 import { findingErrors } from "#workflows/compile/workflow.ts";
 import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
-import { inputValues } from "#workflows/inputs/inputs.ts";
+import { inputValues, roundingErrors } from "#workflows/inputs/inputs.ts";
 import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { selectionErrors } from "#workflows/reuse/selection.ts";
 import { type TemplateFinder, usedBy } from "#workflows/templates/collect-templates.ts";
@@ -54,10 +54,11 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
 
   const contextErrors = await githubContextErrors(object, compiled?.plan, (name) => lookups.workflow(namespace, name));
   if (contextErrors.length > 0) return verdictOf(contextErrors);
-  // Nobody would see the rejection of a scheduled run, so its step fails instead.
+  // Nobody would see the rejection of a scheduled run. A step with an unlisted Secret fails instead.
   if (compiled !== undefined && requester?.username !== controller) {
     const unlisted = await unlistedReferenceErrors(compiled.plan, (name) => lookups.runtime(namespace, name));
-    if (unlisted.length > 0) return verdictOf(unlisted);
+    const rounded = roundingErrors(compiled.plan.inputs, object.spec.inputs ?? {}, "spec.inputs");
+    if (unlisted.length > 0 || rounded.length > 0) return verdictOf([...unlisted, ...rounded]);
   }
 
   // A stored Workflow got these warnings when it was applied.

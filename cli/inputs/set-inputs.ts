@@ -1,7 +1,7 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { formatFieldError } from "#api/kubernetes/field-error.ts";
 import { workflows } from "#api/resources.ts";
-import { compileInputs, type InputValue, inputValues, roundingErrors } from "#workflows/inputs/inputs.ts";
+import { compileInputs, inputValues, roundingErrors, storedInput } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
@@ -55,7 +55,7 @@ export function typedInputs(
     });
   }
 
-  const typed = (name: string): [string, unknown] => [name, result.values[name] satisfies InputValue | undefined];
+  const typed = (name: string): [string, unknown] => [name, storedInput(result.values[name])];
   // Defaults are left to the cluster, which has the Workflow that is run.
   return { ...before, ...Object.fromEntries(Object.keys(rawInputs).map(typed)) };
 }

@@ -3,7 +3,7 @@ import type { ActionSpec } from "#api/kinds/workflow.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { invalid, required } from "#api/validation/rule.ts";
 import { isObject, jsonBytes } from "#util/json.ts";
-import { isRounded } from "#util/rounding.ts";
+import { isLongNumber, isRounded } from "#util/rounding.ts";
 import { type FieldError, listOf, under } from "../compile/field-error.ts";
 import { truthWords } from "../compile/yaml-words.ts";
 
@@ -163,6 +163,9 @@ export function roundingErrors(
     return invalid(under(path, name), `${text.slice(0, 80)} would be rounded to ${Number(text)}`, advice);
   });
 }
+
+/** Returns the form of a converted input for `spec.inputs`, where a long number must be a string. */
+export const storedInput = <T>(value: T): T | string => (isLongNumber(value) ? String(value) : value);
 
 /** Returns the value of an input that has neither a value nor a default, as on GitHub. */
 function emptyValue({ type, options }: InputPlan): InputValue {

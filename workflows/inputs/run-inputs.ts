@@ -14,6 +14,7 @@ import {
   type InputValue,
   inputValues,
   roundingErrors,
+  storedInput,
 } from "./inputs.ts";
 
 type RawInputs = Readonly<Record<string, unknown>>;
@@ -73,7 +74,7 @@ export function overrideInputs(
   if (!after.ok || errors.length > 0) return { ok: false, errors };
 
   const { values } = after;
-  const typed = Object.keys(overrides).map((name) => [name, values[name]] as const);
+  const typed = Object.keys(overrides).map((name) => [name, storedInput(values[name])] as const);
   const given = { ...givenInputs(run), ...Object.fromEntries(typed) };
   const old = before.ok ? before.values : {};
   const changed = new Set(Object.keys(values).filter((name) => !jsonEqual(old[name], values[name])));

@@ -7,7 +7,7 @@ import type { Template } from "../expressions/compile.ts";
 import { isStructured } from "../expressions/data.ts";
 import { evaluateCondition, evaluateExpression, evaluateTemplate, whyMissing } from "../expressions/evaluate.ts";
 import { functions } from "../expressions/functions.ts";
-import { type InputPlan, type InputValue, inputValues, maxInputLength } from "../inputs/inputs.ts";
+import { type InputPlan, type InputValue, inputValues, maxInputLength, storedInput } from "../inputs/inputs.ts";
 import type { WebhookPlan } from "./trigger.ts";
 
 export type WebhookRequest = { readonly body: unknown; readonly headers: Readonly<Record<string, string>> };
@@ -54,7 +54,9 @@ export function evaluateWebhook(
   const typed = inputValues(plan.declared, Object.fromEntries(providedInputs), "the Workflow", "on.webhook.inputs");
   if (!typed.ok) return { kind: "reject", message: formatErrors(typed.errors, 3) };
 
-  const inputs = Object.entries(typed.values).filter(([name]) => providedInputs.has(name));
+  const inputs = Object.entries(typed.values)
+    .filter(([name]) => providedInputs.has(name))
+    .map(([name, value]) => [name, storedInput(value)] as const);
   return { kind: "start", inputs: Object.fromEntries(inputs), key: key?.value ?? [] };
 }
 
