@@ -8,5 +8,5 @@ export const planChangedMessage =
   "The plan has changed, so nothing was started. Check the new plan, and confirm again.";
 
 /** Returns the parts of a plan that a user confirms. A changed file matters only if it changes the plan for a job. */
-export const confirmedParts = ({ attempt, jobs, inheritedInputs, droppedInputs }: ReuseStatus): string =>
-  JSON.stringify([attempt, jobs, inheritedInputs, droppedInputs]);
+export const confirmedParts = ({ attempt, jobs, inheritedInputs }: ReuseStatus): string =>
+  JSON.stringify([attempt, jobs, inheritedInputs]);

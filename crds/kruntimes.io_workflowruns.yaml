@@ -1428,14 +1428,6 @@ spec:
                       items:
                         type: string
                         maxLength: 253
-                    droppedInputs:
-                      description: Names of the inputs that were given to the reused run, and that the Workflow no longer declares.
-                      type: array
-                      maxItems: 256
-                      x-kubernetes-list-type: atomic
-                      items:
-                        type: string
-                        maxLength: 253
                     packages:
                       description: Only runs of 0.6.0 and earlier releases have this field.
                       type: string

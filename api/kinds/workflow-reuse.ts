@@ -83,12 +83,6 @@ export const ReuseStatus = Type.Object(
         maxItems: 256,
       }),
     ),
-    droppedInputs: Type.Optional(
-      AtomicList(Type.String({ maxLength: 253 }), {
-        description: "Names of the inputs that were given to the reused run, and that the Workflow no longer declares.",
-        maxItems: 256,
-      }),
-    ),
     packages: Type.Optional(
       Type.String({ description: "Only runs of 0.6.0 and earlier releases have this field.", maxLength: 512 }),
     ),

@@ -55,9 +55,6 @@ const plannedJobs = ({ status }: WorkflowRun, decision: PlannedJob["decision"]):
 export const hasEndedWithoutSuccess = ({ status }: WorkflowRun): boolean =>
   hasEnded(status?.phase) && status?.phase !== "Succeeded";
 
-/** Whether a continuation makes it unnecessary to continue the earlier run again. */
-export const hasTakenOver = (later: WorkflowRun): boolean => !isTrial(later) && !hasEndedWithoutSuccess(later);
-
 /** Returns the words that follow the name of a continuing run, such as `(Succeeded)` or `(a trial, Failed)`. */
 export function describeOutcome(later: WorkflowRun): string {
   const leftOut = plannedJobs(later, "LeaveOut");

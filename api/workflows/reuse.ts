@@ -1,7 +1,7 @@
 /** Reads what a run has adopted from earlier runs. */
 
 import { listOf } from "#util/list-of.ts";
-import type { PlannedJob, ReuseStatus } from "../kinds/workflow-reuse.ts";
+import type { PlannedJob } from "../kinds/workflow-reuse.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "../kinds/workflow-run.ts";
 import { hasEnded } from "./phases.ts";
 
@@ -56,12 +56,6 @@ export const adoptedCalls = ({ status }: Pick<WorkflowRun, "status">): string[] 
 
 /** A user who has not deployed a fix would otherwise wait for the same failure. */
 export const describeSameSource = (earlier: string): string => `The source has not changed since ${earlier}.`;
-
-/** A renamed input would otherwise get its default without notice. */
-export function describeDroppedInputs({ name, droppedInputs = [] }: ReuseStatus): string {
-  const inputs = listOf(droppedInputs, droppedInputs.length);
-  return `the Workflow no longer declares ${inputs}, so this run does not get ${droppedInputs.length === 1 ? "that input" : "those inputs"} from ${name}`;
-}
 
 export const describeLostLog = (origin: string): string =>
   `the job ran in WorkflowRun ${origin}, which was deleted with its logs; the job's outputs and artifacts are not affected`;

@@ -3,8 +3,9 @@ import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import { callerOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/status/reasons.ts";
-import { describeContinuation, hasTakenOver } from "#api/workflows/continuation.ts";
+import { describeContinuation } from "#api/workflows/continuation.ts";
 import { isGithubRun } from "#api/workflows/reuse-command.ts";
+import { isTrial } from "#api/workflows/trials.ts";
 import { findContinuation } from "#clients/find-continuation.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed, wasInterrupted } from "#sdk/workflows/failures.ts";
@@ -90,7 +91,8 @@ export async function whereWorkContinues(run: WorkflowRun, cluster: ClusterConte
 
   const continuation = await findContinuation(run, cluster.client);
   const lines = continuation ? show(describeContinuation(continuation), lookupName(continuation)) : [];
-  if (continuation !== undefined && hasTakenOver(continuation)) return { lines, canContinue: false };
+  // Only a regular run can still reuse a run that a trial has continued.
+  if (continuation !== undefined && (isTrial(run) || !isTrial(continuation))) return { lines, canContinue: false };
 
   // The run's message names the newer run of its concurrency group, which a Retry would displace in turn.
   const { reason, message = "" } = run.status ?? {};

@@ -125,7 +125,9 @@ async function start(given: string | undefined, flags: Flags, cluster: ClusterCo
     ...(job && { onlyJobs: [...new Set(job)] }),
     ...(parallelism && { parallelism }),
   };
-  const spec = earlier ? (await reuseModule()).withReuse(requested, earlier, found.spec, flags) : requested;
+  const spec = earlier
+    ? await (await reuseModule()).withReuse(requested, earlier, found.spec, flags, cluster)
+    : requested;
   const metadata = {
     namespace,
     ...(name === undefined ? { generateName: `${workflow}-` } : { name }),

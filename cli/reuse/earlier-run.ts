@@ -2,10 +2,9 @@
 import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { describeContinuation, hasEndedWithoutSuccess } from "#api/workflows/continuation.ts";
+import { hasEndedWithoutSuccess } from "#api/workflows/continuation.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
-import { findContinuation } from "#clients/find-continuation.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { printable } from "#sdk/text.ts";
 import { continuing, readEarlierRun } from "#sdk/workflows/reuse.ts";
@@ -31,19 +30,7 @@ export const workflowOfAlias = (text: string): string | undefined =>
 /** Reads a run by its name, its UID in the archive, or an alias. */
 export async function findEarlierRun(text: string, next: NewRun, cluster: ClusterContext): Promise<WorkflowRun> {
   const name = bareName(workflowRuns, text);
-  const run = await (isLatestAlias(name) ? readLatestRun : readNamedRun)(name, next, cluster);
-
-  const later = await findContinuation(run, cluster.client);
-  if (later !== undefined) cluster.env.err.write(`${continuedWarning(run, later, next)}\n`);
-  return run;
-}
-
-/** A continuation that has failed can still have done a part of the work, such as some items of a batch job. */
-function continuedWarning(run: WorkflowRun, later: WorkflowRun, next: NewRun): string {
-  const warning = `Warning: ${describeContinuation(later, run.metadata.name)}.`;
-  // Only a trial can reuse a trial.
-  const canReuse = hasEndedWithoutSuccess(later) && (next.isTrial || isTrial(run) || !isTrial(later));
-  return canReuse ? `${warning} To keep its results, use --reuse ${lookupName(later)}.` : warning;
+  return (isLatestAlias(name) ? readLatestRun : readNamedRun)(name, next, cluster);
 }
 
 async function readLatestRun(name: string, next: NewRun, cluster: ClusterContext): Promise<WorkflowRun> {
@@ -127,12 +114,13 @@ function nothingToReuse(workflow: string | undefined, hasTrials: boolean, { name
  * @param workflow the spec of the Workflow that the new run executes
  * @throws CliError if the run cannot be reused
  */
-export function withReuse(
+export async function withReuse(
   spec: WorkflowRunSpec,
   earlier: WorkflowRun,
   workflow: unknown,
   { rerun, keep }: ReuseFlags,
-): WorkflowRunSpec {
+  { client }: ClusterContext,
+): Promise<WorkflowRunSpec> {
   if (member(workflow, "github") !== undefined) {
     throw new CliError("--reuse does not apply to GitHub workflows", {
       advice: "Retry the run, or start a new run without --reuse.",
@@ -145,7 +133,7 @@ export function withReuse(
     ...(keep && { keep: [...new Set(keep)] }),
   };
   try {
-    return continuing({ ...spec, reuse }, earlier, workflow);
+    return await continuing({ ...spec, reuse }, earlier, workflow, client);
   } catch (error) {
     const needsTrial = isTrial(earlier) && !isTrial({ spec });
     return rethrowAsReuseError(error, needsTrial ? "Pass your files with -f, or add --trial." : undefined);

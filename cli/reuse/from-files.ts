@@ -44,7 +44,7 @@ export async function reusingPlan(
   requireJobsOf(request, workflow ?? object.spec);
 
   const spec = { ...(isTrial(earlier) && { trial: {} }), ...object.spec };
-  const reusing = { ...object, spec: withReuse(spec, earlier, workflow, request) };
+  const reusing = { ...object, spec: await withReuse(spec, earlier, workflow, request, cluster) };
   return { plan: { ...plan, executions: [{ ...execution, object: reusing }] }, earlier };
 }
 

@@ -34,16 +34,15 @@ test("the advice does not repeat the kept items of a batch job", () => {
   ]);
 });
 
-test("a brief plan names every job that runs and every dropped input, and folds the kept jobs", () => {
+test("a brief plan names every job that runs, and folds the kept jobs", () => {
   const running = [..."abcd"].map((id): PlannedJob => ({ id, decision: "Run", message: "it failed" }));
   const valid = [..."efgh"].map((id): PlannedJob => ({ id, decision: "Keep", message: "it succeeded" }));
-  const reuse = { name: "first", uid: "1", attempt: 1, jobs: [...running, ...valid], droppedInputs: ["day"] };
+  const reuse = { name: "first", uid: "1", attempt: 1, jobs: [...running, ...valid] };
   const run = { ...aWorkflowRun("second", {}, "Running"), status: { phase: "Running" as const, reuse } };
   const cluster = { env: { invokedAs: "krt" }, namespace: "default" } as ClusterContext;
 
   expect(planLines(run, cluster, { isBrief: true }).slice(1)).toEqual([
     ...running.map(({ id }) => `  run   ${id}             it failed`),
     "  keep  e and 3 more  it succeeded",
-    "Warning: the Workflow no longer declares day, so this run does not get that input from first.",
   ]);
 });

@@ -1,7 +1,7 @@
 /** Describes the plan of a run that reuses results. */
 import type { PlannedJob, ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { describeDroppedInputs, describeSameSource, outdatedJobs } from "#api/workflows/reuse.ts";
+import { describeSameSource, outdatedJobs } from "#api/workflows/reuse.ts";
 import { printable } from "#sdk/text.ts";
 import { listOf } from "#util/list-of.ts";
 import { keptItemCountIn } from "#workflows/reuse/keepable-items.ts";
@@ -79,7 +79,6 @@ function describe(
     ...(isBrief || (jobs.every(({ decision }) => decision === "Run") && outdated.length === 0)
       ? []
       : ["Secrets and images are not compared."]),
-    ...(reuse.droppedInputs ? [`Warning: ${describeDroppedInputs(reuse)}.`] : []),
     ...warnings(outdated),
     ...(withoutKeptItems(outdated).length > 0 ? advice : []),
   ].map(printable);

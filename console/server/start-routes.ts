@@ -12,7 +12,7 @@ import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { previewReuse } from "#sdk/workflows/preview-reuse.ts";
 import { continuing } from "#sdk/workflows/reuse.ts";
-import { compileInputs, inputValues, roundingErrors } from "#workflows/inputs/inputs.ts";
+import { compileInputs, inputValues, roundingErrors, storedInput } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { confirmedParts, planChangedMessage, planChangedReason } from "../confirmed-plan.ts";
 import { StartRequest } from "../schemas.ts";
@@ -106,7 +106,7 @@ async function newRun(
   const { spec } = await client.of(workflows).get({ namespace, name });
   const readRun = (run: string) => client.of(workflowRuns).get({ namespace, name: run });
   const copied = { ...(from !== undefined && settingsOf(await readRun(from), name)), workflowRef: { name } };
-  const settings = reuse === undefined ? copied : continuing(copied, await readRun(reuse), spec);
+  const settings = reuse === undefined ? copied : await continuing(copied, await readRun(reuse), spec, client);
 
   const given = { ...settings.inputs, ...inputs };
   const compiled = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
@@ -115,7 +115,7 @@ async function newRun(
   if (!read.ok || rounded.length > 0) throw invalidInputs([...(read.ok ? [] : read.errors), ...rounded]);
 
   // Defaults are left to the cluster, which has the Workflow that is run.
-  const inputEntries = Object.keys(given).map((input) => [input, read.values[input]]);
+  const inputEntries = Object.keys(given).map((input) => [input, storedInput(read.values[input])]);
   return {
     // The server generates the name.
     metadata: { namespace, generateName: `${name}-` },

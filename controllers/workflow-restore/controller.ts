@@ -5,6 +5,7 @@ import { workflowRuns } from "#api/resources.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { readContinuation } from "#controllers/read-continuation.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { createResultWriter, needsArchive, resultsWithoutTarget } from "#controllers/workflow-action/index.ts";
@@ -20,7 +21,6 @@ import { type ActionResult, findRejection } from "#workflows/actions/rejection.t
 import { ownerOf } from "#workflows/runs/calls.ts";
 import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { archiveObservers, rejectionObservers } from "./observe-archive.ts";
-import { readContinuation } from "./read-continuation.ts";
 import { completePlaceholder, isCopyOf, placeholderOf } from "./recreate.ts";
 import { retryArchived } from "./retry-archived.ts";
 
@@ -95,7 +95,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
 
       record = await archive?.find(metadata.uid, { kind: "WorkflowRun", ...action.spec.workflowRef });
       if (archive && record)
-        continuation = await readContinuation(record.workflowRun, metadata.uid, archive, informers);
+        continuation = await readContinuation(record.workflowRun, informers, { archive, namespaceUid: metadata.uid });
     } catch (error) {
       for (const each of waiting) await resultWriter.send(each, { type: "ARCHIVE_UNAVAILABLE", now: clock.now() });
       return retry(error);

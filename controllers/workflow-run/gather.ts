@@ -57,7 +57,7 @@ export async function gather(state: ControllerState, key: string): Promise<Obser
   const inbox = await actionInbox.read(run);
   const isRetried = isContinued || inbox.pending.some(({ spec }) => reopensRun(spec.action));
   const loaded: Graph = isFinished && !isRetried ? { kind: "ended" } : await state.graphs.load(run);
-  const { graph, earlier } = await withEarlierRun(deps, run, loaded);
+  const { graph, earlier } = await withEarlierRun(deps, informers, run, loaded);
 
   const mayReopen = isRetried && parent === undefined && isFinished && graph.kind === "plan";
   const changedTemplates = mayReopen ? await readChangedTemplates(client, run, await readRevision(client, run)) : [];
@@ -65,7 +65,7 @@ export async function gather(state: ControllerState, key: string): Promise<Obser
   // 4. Find the children that the status names. A run can have very many finished Runs, which only a Retry needs.
   const neededRuns = isRetried ? informers.runs.byIndex("owner", run.metadata.uid) : own.unfinishedRuns;
   return {
-    run: await inheritMetadata(deps, informers, run, earlier?.run),
+    run: await inheritMetadata(deps, informers, run, earlier),
     graph,
     ...(earlier && { earlier }),
     inbox,

@@ -93,6 +93,9 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
     const resumed = await afterFix(peer, () => metaflow("resume", "--origin-run-id", origin));
     if (!jsonEqual(await artifactsOf(name), await artifactsOf(first))) throw new Error("the model was stored again");
 
+    // A run can be continued only once.
+    await connection.client.of(workflowRuns).delete({ name, namespace });
+
     table.add("continue, against the fixed job alone, s", continued, { floor });
     table.add("additional time, s", continued - floor, { budget: "2 s" });
     table.add("continue, against Metaflow's resume, s", continued, { floor: resumed });

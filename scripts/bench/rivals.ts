@@ -109,6 +109,7 @@ async function timeProject(engine: Engine, command: UserCommand, work: "edit" | 
   deepStrictEqual(actual, expected, `expected ${JSON.stringify(expected)}, but the output is:\n${output}`);
 
   await engine.waitForHistory?.(regions.length + 2);
+  if (work === "fix") await engine.forgetFix?.();
   return seconds;
 }
 

@@ -73,10 +73,11 @@ test("--keep runs only the unfinished items of a batch job, whose artifacts then
   expect(second.out).not.toContain("--rerun");
 
   const file = await version("three", "z");
-  const repeated = await krt(`workflow run -f ${file} --reuse send-1 --keep send --dry-run`);
-  expect(repeated.err).toContain(
-    "Warning: WorkflowRun send-2 (a trial, Failed) has already continued send-1. To keep its results, use --reuse send-2.",
-  );
+  expect(await run(file, "--reuse send-1 --keep send")).toMatchObject({
+    code: 5,
+    items: "",
+    err: expect.stringMatching(/send-2 \(a trial, Failed\) has already continued send-1, .*reuse send-2 instead/),
+  });
 
   await writeFile(list, "a\nc\n");
   const otherList = await run(file, `--reuse send-2 --keep send --upload list=${list}`);
@@ -99,12 +100,12 @@ test("--keep runs only the unfinished items of a batch job, whose artifacts then
   const notice = "WorkflowRun send-3 (a trial, Succeeded) has already continued";
   const { out } = await krt("workflow get send-1");
   expect(out).toContain(`${notice} this run.`);
-  expect(out).toContain("--reuse send-1");
+  expect(out).not.toContain("--reuse send-1");
   expect(await krt("workflow retry send-1 --dry-run")).toMatchObject({ code: 1, err: expect.stringContaining(notice) });
   expect((await krt("workflow retry send-1 --dry-run --ignore-continuation")).out).toMatch(
     /the trial ignores later edits to your files .*--reuse send-1/,
   );
-  expect((await krt(`workflow run -f ${file} --reuse send-1 --dry-run`)).err).toContain(`Warning: ${notice} send-1.`);
+  expect((await krt(`workflow run -f ${file} --reuse send-1 --dry-run`)).err).toContain(`${notice} send-1,`);
 
   await writeFile(list, "");
   const empty = await run(file, `--upload list=${list} --job send`);
@@ -155,6 +156,12 @@ test("after a regular run has finished the work, a Retry is rejected, and krt re
   }
 
   expect((await krt("workflow retry mail-1")).err).toContain(notice);
+  const again = { workflowRef: { name: "mail" }, reuse: { name: "mail-1" } };
+  await cluster.create(workflowRuns, { metadata: { name: "mail-3", namespace }, spec: again });
+  expect((await cluster.workflowFinished("mail-3")).status).toMatchObject({
+    reason: "CannotReuse",
+    message: expect.stringContaining("mail-2 (Succeeded) has already continued mail-1"),
+  });
   expect((await krt("workflow retry mail-1 --ignore-continuation")).out).toContain("Workflow mail has changed");
 });
 

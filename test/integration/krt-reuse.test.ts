@@ -254,13 +254,13 @@ test("a gate asks after a change to a file whose name the deciding job computes"
   expect(await ran()).toEqual(["inspect", "apply"]);
 
   await write("change-42.sql", "DROP TABLE orders;");
+  const kept = await krt(`workflow run -f ${file} --reuse migrate-1 --keep inspect --dry-run`);
+  expect(kept.code).not.toBe(0);
+  expect(kept.err).toContain("cannot keep job inspect, because change-42.sql has changed");
+
   await krt(`workflow run -f ${file} --reuse migrate-1 --name migrate-2`);
   const phaseOfApply = async () => (await getRun("migrate-2")).status?.jobs?.apply?.phase;
   await expect.poll(phaseOfApply, { timeout: 60_000 }).toMatch(/Suspended|Succeeded|Failed/);
   expect(await phaseOfApply()).toBe("Suspended");
   expect(await ran()).toEqual(["inspect"]);
-
-  const kept = await krt(`workflow run -f ${file} --reuse migrate-1 --keep inspect --dry-run`);
-  expect(kept.code).not.toBe(0);
-  expect(kept.err).toContain("cannot keep job inspect, because change-42.sql has changed");
 });

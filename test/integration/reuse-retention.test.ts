@@ -133,7 +133,7 @@ test.concurrent(
   async ({ expect }) => {
     await createWorkflow("ttl", { verify: { uses: "checks" } });
     const first = await run("ttl-a");
-    await run("ttl-b", { reuse: { name: "ttl-a" } });
+    await run("ttl-b", { reuse: { name: "ttl-a" }, trial: {} });
     await run("ttl-c", { reuse: { name: "ttl-a" } });
 
     await krt("artifact delete ttl-b");

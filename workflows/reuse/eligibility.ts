@@ -1,12 +1,22 @@
 /** Decides whether a run can adopt anything from an earlier run. */
 
+import { lookupName } from "#api/archive/api.ts";
 import { callerOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { describeContinuation } from "#api/workflows/continuation.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 
-/** Returns why a new run cannot reuse an earlier run, with advice. */
-export function whyNotReusable({ spec }: Pick<WorkflowRun, "spec">, earlier: WorkflowRun): string | undefined {
+/**
+ * Returns why a new run cannot reuse an earlier run, with advice.
+ *
+ * @param continuation another run that has continued the earlier run
+ */
+export function whyNotReusable(
+  { spec }: Pick<WorkflowRun, "spec">,
+  earlier: WorkflowRun,
+  continuation?: WorkflowRun,
+): string | undefined {
   const { status } = earlier;
   const subject = `WorkflowRun ${earlier.metadata.name}`;
   const caller = callerOf(earlier);
@@ -23,7 +33,10 @@ export function whyNotReusable({ spec }: Pick<WorkflowRun, "spec">, earlier: Wor
     return `${subject} ended before it had adopted any results; reuse WorkflowRun ${earlier.spec.reuse.name} instead`;
   if (status?.jobs === undefined) return `${subject} ended before it started any job; start a run without reuse`;
   if (status.jobDetails !== undefined) return `${subject} has lost the details of its jobs; start a run without reuse`;
-  return undefined;
+
+  // A regular run cannot use the results of a trial, so it has to repeat that work.
+  if (continuation === undefined || (isTrial(continuation) && !isTrial({ spec }))) return undefined;
+  return `${describeContinuation(continuation, earlier.metadata.name)}, so its work could be done twice; reuse ${lookupName(continuation)} instead`;
 }
 
 const describeWorkflow = ({ spec }: WorkflowRun): string =>

@@ -790,7 +790,7 @@ test("skipped jobs and tolerated failures are kept, and a cleanup job runs", () 
     optional: job("true", { if: "false" }),
     lint: job("lint", { "continue-on-error": true }),
     manual: job("deploy"),
-    notify: job("notify", { needs: ["train", "report"], if: "always()" }),
+    notify: job("notify", { needs: ["train", "report"], if: "always()", undoes: [] }),
   };
   const results: Record<string, JobStatus> = {
     optional: { phase: "Skipped", reason: "ConditionNotMet" },
@@ -803,8 +803,57 @@ test("skipped jobs and tolerated failures are kept, and a cleanup job runs", () 
     lint: "Keep: it failed in first, with continue-on-error",
     manual: "Keep: a user skipped it in first",
     notify: "Run: it needs job report, which runs",
-    train: `${kept}; job notify may have undone its work (set undoes on that job to repeat such work)`,
+    train: kept,
   });
+});
+
+describe("after a cleanup job without undoes has run", () => {
+  const thaw = (more: JobSpec = {}) => ({ jobs: { thaw: job("thaw", { needs: "report", if: "always()", ...more }) } });
+  const history = { before: thaw(), results: { thaw: succeeded } };
+  const rejection = "the work of train would be kept, but the cleanup job thaw has already run";
+
+  test.each<[string, Version]>([
+    ["is unchanged", thaw()],
+    ["has lost its condition", thaw({ if: "true" })],
+    ["has lost its dependencies", thaw({ needs: [] })],
+    ["was removed", {}],
+  ])("the plan is rejected if that job %s", (_, after) => {
+    expect(plan({ ...history, after })).toContain(rejection);
+  });
+
+  test("the plan is rejected after a rollback, which keeps some instances of a matrix", () => {
+    const both = {
+      train: job("python train.py", { strategy: { matrix: { n: [1, 2] } } }),
+      ...thaw({ if: "failure()" }),
+    };
+    const instances = { "train.0": { ...succeeded, matrix: { n: 1 } }, "train.1": { ...failed, matrix: { n: 2 } } };
+    expect(plan({ both, results: { ...instances, train: { ...failed, instances: 2 }, thaw: succeeded } })).toContain(
+      rejection,
+    );
+  });
+
+  test.each<[Case, string]>([
+    [{ after: thaw({ undoes: [] }) }, kept],
+    [{ after: thaw({ undoes: ["train"] }) }, "Run: job thaw has undone it"],
+    [{ after: thaw(), reuse: { keep: ["train"] } }, kept],
+    [{ after: thaw(), reuse: { rerun: ["train"] } }, "Run: you selected it"],
+  ])("the user decides with %j", (decision, train) => {
+    expect(plan({ ...history, ...decision })).toMatchObject({ train });
+  });
+
+  test("a job is kept if no job between it and the cleanup job runs", () => {
+    const both = thaw({ needs: "train" });
+    expect(plan({ both, results: { thaw: succeeded } })).toMatchObject({ train: kept });
+  });
+});
+
+test("an input that may have been renamed must be set, so that it does not get its default", () => {
+  const before = { inputs: { region: {} }, run: { inputs: { region: "north" } } };
+  const inputs = { area: { default: "south" } };
+  expect(plan({ before, after: { inputs } })).toContain("region, which the Workflow may have renamed to area");
+  expect(plan({ before, after: { inputs, run: { inputs: { area: "north" } } } })).toMatchObject({ train: kept });
+  expect(plan({ before })).toMatchObject({ train: kept });
+  expect(plan({ after: { inputs } })).toMatchObject({ train: kept });
 });
 
 test("a selected job runs on the earlier results, and the other jobs are adopted or left out", () => {

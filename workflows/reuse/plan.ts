@@ -8,13 +8,13 @@ import { withoutUndefined } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import { listOf } from "../compile/field-error.ts";
 import { neverRan, type RerunInstance, type RetrySet } from "../retry/job-work.ts";
-import { mayUndoAnything, workAtRisk } from "../retry/undone-jobs.ts";
-import { memberOf, runValues } from "../values/values.ts";
+import { memberOf } from "../values/values.ts";
 import { planItems } from "./kept-items.ts";
 import { jobsCleanedBy } from "./left-out-cleanup.ts";
 import { type ReusedJob, reuseFacts } from "./reuse-facts.ts";
 import type { Change, RunPair } from "./run-pair.ts";
 import { isSelected, whyNotUndone } from "./selection.ts";
+import { whyInputMayBeRenamed, whyWorkMayBeUndone } from "./unclear-plan.ts";
 
 export interface ReusePlan {
   /** The decisions, in the order of the graph. */
@@ -34,7 +34,11 @@ export function planReuse(pair: RunPair, now: number): ReuseResult {
   const jobs = facts.map((job) => plannedJob(job, decisions, pair));
 
   const invalidMatrix = facts.find(({ id, error }) => error !== undefined && set.get(id) !== "all");
-  const message = invalidMatrix?.error ?? whyRejected(jobs, decisions, pair);
+  const message =
+    whyInputMayBeRenamed(pair) ??
+    invalidMatrix?.error ??
+    whyRejected(jobs, decisions, pair) ??
+    whyWorkMayBeUndone(pair, set);
   return message === undefined ? { ok: true, jobs, set } : { ok: false, message };
 }
 
@@ -44,7 +48,7 @@ function plannedJob(job: ReusedJob, decisions: Decisions, pair: RunPair): Planne
   const decision = decisions.get(id);
   const changes = withoutUndefined({ changes: listChanges(job.changes) });
   const explain = (text: string) => ({ id, message: clip(text, boundOf(PlannedJob.properties.message)) });
-  if (decision === undefined) return { ...explain(whyKept(job, decisions, pair)), decision: "Keep", ...changes };
+  if (decision === undefined) return { ...explain(whyKept(job, pair)), decision: "Keep", ...changes };
   if (!isSelected(current.plan, current.run.spec, id))
     return { ...explain(whyLeftOut(id, decisions, pair)), decision: "LeaveOut" };
 
@@ -64,31 +68,16 @@ function whyLeftOut(id: string, decisions: Decisions, { current }: RunPair): str
   return `${cause}, but it is not selected`;
 }
 
-function whyKept({ id, changes, isAccepted }: ReusedJob, decisions: Decisions, pair: RunPair): string {
-  const { run } = pair.earlier;
+function whyKept({ id, changes, isAccepted }: ReusedJob, { earlier: { run } }: RunPair): string {
   const status = memberOf(run.status?.jobs, id);
-  const cleanup = possibleCleanup(id, decisions, pair);
-
-  return [
-    describeResult(status, status?.origin?.name ?? run.metadata.name),
-    ...(changes.length > 0 && isAccepted ? ["you chose to keep it"] : []),
-    ...(cleanup ? [`job ${cleanup} may have undone its work (set undoes on that job to repeat such work)`] : []),
-  ].join("; ");
+  const result = describeResult(status, status?.origin?.name ?? run.metadata.name);
+  return changes.length > 0 && isAccepted ? `${result}; you chose to keep it` : result;
 }
 
 function describeResult(status: JobStatus | undefined, run: string): string {
   if (status?.reason === "SkippedByUser") return `a user skipped it in ${run}`;
   if (neverRan(status)) return `it was skipped in ${run}`;
   return status?.phase === "Failed" ? `it failed in ${run}, with continue-on-error` : `it succeeded in ${run}`;
-}
-
-/** Returns a job without `undoes` that has cleaned up after a job whose work is needed again. */
-function possibleCleanup(id: string, decisions: Decisions, { current, earlier }: RunPair): string | undefined {
-  const { run, plan, inputs } = current;
-  const last = { plan, jobs: earlier.run.status?.jobs ?? {}, values: runValues(run, inputs) };
-  return plan.jobs
-    .values()
-    .find((job) => decisions.has(job.id) && mayUndoAnything(job) && workAtRisk(job, last, decisions).includes(id))?.id;
 }
 
 const maxChanges = boundOf(PlannedJob.properties.changes);

@@ -8,17 +8,11 @@ import { storedSources } from "../source/source.ts";
 import { isSameSource, sourceOf } from "./compare-job.ts";
 import type { RunPair } from "./run-pair.ts";
 
-export function takenOver(
-  pair: RunPair,
-): Pick<ReuseStatus, "inheritedInputs" | "droppedInputs" | "changedFiles" | "sameSource"> {
-  const { source, current, earlier } = pair;
+export function takenOver(pair: RunPair): Pick<ReuseStatus, "inheritedInputs" | "changedFiles" | "sameSource"> {
+  const { source } = pair;
   const inheritedInputs = inheritedInputsOf(pair).slice(0, boundOf(ReuseStatus.properties.inheritedInputs));
-  const droppedInputs = Object.keys(givenInputs(earlier.run))
-    .filter((name) => !current.plan.inputs.has(name))
-    .slice(0, boundOf(ReuseStatus.properties.droppedInputs));
   return {
     ...(inheritedInputs.length > 0 && { inheritedInputs }),
-    ...(droppedInputs.length > 0 && { droppedInputs }),
     ...(source.files.length > 0 && { changedFiles: [...source.files] }),
     ...(hasSameSources(pair) && { sameSource: true }),
   };

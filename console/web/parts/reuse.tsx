@@ -1,7 +1,7 @@
 import { lookupName } from "#api/archive/api.ts";
 import type { JobOrigin, PlannedJob, ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { describeDroppedInputs, describeSameSource, outdatedJobs, outdatedWarning } from "#api/workflows/reuse.ts";
+import { describeSameSource, outdatedJobs, outdatedWarning } from "#api/workflows/reuse.ts";
 import { isGithubRun, reuseCommand } from "#api/workflows/reuse-command.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { confirmedParts } from "#console/confirmed-plan.ts";
@@ -133,11 +133,6 @@ function PlanDetails({ reuse }: { readonly reuse: ReuseStatus }) {
         ))}
       </ul>
       {reuse.inheritedInputs && <p>Inherited inputs: {listOf(reuse.inheritedInputs, reuse.inheritedInputs.length)}</p>}
-      {reuse.droppedInputs && (
-        <p>
-          <strong>Warning:</strong> {describeDroppedInputs(reuse)}.
-        </p>
-      )}
       {reuse.sameSource && <p>{describeSameSource(reuse.name)}</p>}
       {changedFiles.length > 0 && <p>Changed files: {listOf(changedFiles, changedFiles.length)}</p>}
       <p class="dim">Secrets and images are not compared.</p>

@@ -39,7 +39,7 @@ export function runsOf({ run, graph, earlier }: ObservedState, status: WorkflowR
   if (wasRetried({ recorded: status.reuse, found: attemptOf(earlier.run) }))
     return `${subject} was retried after this run had started; start a new run when it has finished`;
 
-  const problem = whyNotReusable(run, earlier.run);
+  const problem = whyNotReusable(run, earlier.run, earlier.continuation);
   if (problem !== undefined) return problem;
   if (earlier.compiled === undefined || earlier.compiled.plan.github !== undefined)
     return `${subject} has lost its saved Workflow, or is a GitHub workflow; start a run without reuse`;

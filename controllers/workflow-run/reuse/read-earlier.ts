@@ -6,6 +6,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { patchMetadata } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { readContinuation } from "#controllers/read-continuation.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { type ControllerRevision, namespaces } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
@@ -21,17 +22,33 @@ type Deps = Pick<ControllerDeps, "client" | "clock" | "archive" | "archiver">;
 interface StoredRun {
   readonly run: WorkflowRun;
   readonly revision: ControllerRevision | undefined;
+  /** Set if the run is only in the archive. */
+  readonly namespaceUid?: string;
 }
 
 /** Never uses a cache, because the result decides whether adopted artifacts still exist. */
-export async function readEarlierRun(deps: Deps, { metadata, spec, status }: WorkflowRun): Promise<EarlierRun> {
+async function readEarlierRun(deps: Deps, informers: Informers, current: WorkflowRun): Promise<EarlierRun> {
+  const { metadata, spec, status } = current;
   const { name = "", uid } = status?.reuse ?? spec.reuse ?? {};
   const stored = await find(deps, metadata.namespace ?? "", name, uid);
   if (stored === undefined) return {};
 
-  const { run, revision } = stored;
+  const { run, revision, namespaceUid } = stored;
   const definition = storedDefinition(run, revision);
-  return { run, compiled: definition && (await inSlices(compilingRun(run, definition), deps.clock)) };
+  const archived = namespaceUid && deps.archive && { archive: deps.archive, namespaceUid };
+  return {
+    run,
+    compiled: definition && (await inSlices(compilingRun(run, definition), deps.clock)),
+    continuation: await readContinuation(run, informers, archived || undefined, (other) => comesFirst(other, current)),
+  };
+}
+
+/** Of the runs that continue the same run at the same time, exactly one may start its jobs. */
+function comesFirst(other: WorkflowRun, current: WorkflowRun): boolean {
+  if (other.metadata.uid === current.metadata.uid) return false;
+
+  const rank = ({ metadata }: WorkflowRun) => `${metadata.creationTimestamp} ${metadata.uid}`;
+  return other.status?.reuse?.confirmed === true || rank(other) < rank(current);
 }
 
 async function find(
@@ -65,7 +82,7 @@ async function find(
   if (record === undefined) return undefined;
 
   const run = [record.workflowRun, ...record.calledRuns].find((member) => member.metadata.name === name);
-  return run && { run, revision: record.snapshot };
+  return run && { run, revision: record.snapshot, namespaceUid: metadata.uid };
 }
 
 /**
@@ -76,9 +93,9 @@ export async function inheritMetadata(
   deps: ControllerDeps,
   informers: Informers,
   run: WorkflowRun,
-  earlier: WorkflowRun | undefined,
+  { run: earlier, continuation }: EarlierRun = {},
 ): Promise<WorkflowRun> {
-  if (earlier === undefined || whyNotReusable(run, earlier) !== undefined) return run;
+  if (earlier === undefined || whyNotReusable(run, earlier, continuation) !== undefined) return run;
 
   const change = inheritedMetadata(run, earlier);
   return change === undefined ? run : patchMetadata(deps, informers, run, change);
@@ -90,6 +107,7 @@ export async function inheritMetadata(
  */
 export async function withEarlierRun(
   deps: ControllerDeps,
+  informers: Informers,
   run: WorkflowRun,
   graph: Graph,
 ): Promise<Pick<ObservedState, "graph" | "earlier">> {
@@ -98,7 +116,7 @@ export async function withEarlierRun(
   if (run.spec.reuse === undefined || isDecided || planIn(graph) === undefined) return { graph };
 
   try {
-    return { graph, earlier: await readEarlierRun(deps, run) };
+    return { graph, earlier: await readEarlierRun(deps, informers, run) };
   } catch (error) {
     // The error stays in the controller's log, because it can name the archive's database.
     const message = `could not read WorkflowRun ${run.spec.reuse.name} from the cluster or the archive; no job starts until it can be read`;

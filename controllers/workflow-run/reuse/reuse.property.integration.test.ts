@@ -102,6 +102,35 @@ test("without the webhook, a run adopts only from a finished run of the same Wor
     },
   ));
 
+const secondContinuations = fc.record({
+  isFirstTrial: fc.boolean(),
+  isSecondTrial: fc.boolean(),
+  atOnce: fc.boolean(),
+});
+
+test("a run is continued only once, unless a regular run follows a trial", () =>
+  forAllWithFixture(secondContinuations, 12, async ({ isFirstTrial, isSecondTrial, atOnce }, fixture) => {
+    await prepare(fixture);
+    await failReport(fixture);
+    const create = (name: string, isTrial: boolean) => {
+      const spec = { workflowRef: { name: "w" }, reuse, ...(isTrial && { trial: {} }) };
+      return fixture.plane.create(workflowRuns, { metadata: named(name), spec });
+    };
+    await create("second", isFirstTrial);
+    if (!atOnce) await fixture.plane.elapse(200);
+
+    // Runs of the same second have no order, so they are of the same kind.
+    const isTrial = atOnce ? isFirstTrial : isSecondTrial;
+    await create("third", isTrial);
+    await fixture.plane.elapse(200);
+
+    const reasons = [(await fixture.status("second")).reason, (await fixture.status("third")).reason];
+    const started = [...(await startedJobs(fixture)), ...(await startedJobs(fixture, "third"))];
+    const isAllowed = isFirstTrial && !isTrial;
+    expect(started).toEqual(isAllowed ? ["report", "report"] : ["report"]);
+    expect(reasons.includes("CannotReuse")).toBe(!isAllowed);
+  }));
+
 const disturbances: Record<string, [disturb: (fixture: ActionFixture) => Promise<unknown>, problem?: string]> = {
   nothing: [async () => {}],
   deletion: [({ plane }) => plane.client.of(workflowRuns).delete(named("first")), "exists neither"],

@@ -55,9 +55,10 @@ export async function kruntimes(cleanup: AsyncDisposableStack, sizes: Sizes): Pr
         matrix: await workflow("matrix", { task: matrix }),
       },
       edit: { workflow: follow(revenue) },
-      fix: { "--reuse": follow(revenue, "--reuse", "failed") },
+      fix: { "--reuse": follow(revenue, "--reuse", "failed", "--name", "fixed") },
     },
     runToFailure: follow(revenue, "--name", "failed"),
+    forgetFix: krt("workflow", "delete", "fixed"),
     endPlotWith: await plotEditor(join(project.directory, "plot.py"), ""),
   };
 }

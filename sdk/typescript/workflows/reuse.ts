@@ -3,6 +3,8 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { findContinuation } from "#clients/find-continuation.ts";
+import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { propertiesOf } from "#util/json.ts";
@@ -20,11 +22,16 @@ export const cannotReuse = (message: string): StatusError => new StatusError(fai
  * @param workflow the spec of the Workflow that the new run executes, which may not have been validated
  * @throws StatusError with code 409 if the earlier run cannot be reused
  */
-export function continuing(spec: WorkflowRunSpec, earlier: WorkflowRun, workflow: unknown): WorkflowRunSpec {
+export async function continuing(
+  spec: WorkflowRunSpec,
+  earlier: WorkflowRun,
+  workflow: unknown,
+  client: Client,
+): Promise<WorkflowRunSpec> {
   const { inputs } = plainTriggers(propertiesOf(workflow) as WorkflowSpec);
   const completed = inheritedSpec(spec, earlier, Object.keys(propertiesOf(inputs)));
 
-  const problem = whyNotReusable({ spec: completed }, earlier);
+  const problem = whyNotReusable({ spec: completed }, earlier, await findContinuation(earlier, client));
   if (problem !== undefined) throw cannotReuse(problem);
   return completed;
 }
@@ -40,7 +47,7 @@ export async function withEarlierRun(spec: WorkflowRunSpec, context: ClientConte
   const name = spec.workflowRef?.name;
   const workflow =
     name && (submittedSpec({ spec }, name) ?? (await client.of(workflows).get({ name, namespace })).spec);
-  return continuing(spec, earlier, workflow);
+  return continuing(spec, earlier, workflow, client);
 }
 
 /** A newer run can have the name of an archived run, which is then found by its UID. */

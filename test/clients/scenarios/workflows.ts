@@ -31,7 +31,7 @@ export const scenarios: Scenarios = {
       { id: "report", decision: "Run", message: `it failed in ${name}` },
     ]);
 
-    const repeated = await client.runWorkflow(workflow, { reuse: name, rerun: ["load"], onlyJobs: ["load"] });
+    const repeated = await client.runWorkflow(workflow, { reuse: continued.name, rerun: ["load"], onlyJobs: ["load"] });
     expect(repeated.reuse?.jobs).toMatchObject([{ decision: "Run" }, { decision: "LeaveOut" }]);
     await expect(client.submitWorkflow(workflow, { reuse: "absent" })).rejects.toMatchObject({ code: 404 });
     await expect(client.submitWorkflow(workflow, { keep: ["load"] })).rejects.toThrow("require reuse");

@@ -78,7 +78,6 @@ test("a confirmation holds for the plan that it showed", async () => {
   expect(await confirm.isDisabled()).toBe(true);
   await dialog.getByLabel("date").fill("2");
   await dialog.getByText("Keep load").waitFor();
-  await dialog.getByText("no longer declares day").waitFor();
 
   await deploy({ jobs: { load: { steps: [{ name: "copy", run: "echo changed" }] } } });
   await confirm.click();

@@ -5,7 +5,7 @@ import { RandomStream } from "#test/simulation/random-stream.ts";
 import { copyOf } from "../edits.ts";
 import { sourceFile } from "../facts.ts";
 import { dependenciesOf, needsOf } from "../interpreter/state.ts";
-import { undoesOf } from "../interpreter/undone.ts";
+import { mayUndo, undoesOf } from "../interpreter/undone.ts";
 import { declarationsOf } from "../interpreter/values.ts";
 import { dataFiles, filesOf, pathOf } from "../source-files.ts";
 import { clarifyWork } from "./clear-work.ts";
@@ -45,6 +45,10 @@ export function editProgram(random: RandomStream, original: Program, { failed, .
   if (draft.workflow.source !== undefined && gateRandom.chance(0.25)) addOptionalGate({ ...draft, random: gateRandom });
 
   clarifyWork(gateRandom, program);
+  // Otherwise, most runs with a cleanup job could not be reused.
+  if (gateRandom.chance(0.6))
+    for (const job of Object.values(draft.workflow.jobs)) if (job.needs !== undefined && mayUndo(job)) job.undoes = [];
+
   return program;
 }
 

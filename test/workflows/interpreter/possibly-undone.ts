@@ -1,7 +1,7 @@
 /** Follows the end of "Repeat work that cleanup has undone" in docs/concepts/workflow-actions.md. */
 import { tryEvaluate } from "./expressions.ts";
 import { dependenciesOf, instanceKey, type JobResult, required, runContexts, type StoredRun } from "./state.ts";
-import { isUndone, mayUndo, runsIf, undoneAndNeeded } from "./undone.ts";
+import { isUndone, mayUndo, ranAfter, runsIf, undoneAndNeeded } from "./undone.ts";
 import { expandMatrix } from "./values.ts";
 
 /** Whether the next attempt keeps work that it would repeat if a cleanup job without `undoes` undid everything. */
@@ -35,6 +35,29 @@ export function keepsPossiblyUndoneWork(old: StoredRun, next: StoredRun): boolea
     Object.entries(workflow.jobs).some(([id, job]) => mayUndo(job) && mayHaveUndone(id)) ||
     calls.some((call) => keepsPossiblyUndoneWork(call.last, call.next))
   );
+}
+
+/**
+ * Whether a run with `spec.reuse` needs work that a cleanup job of the earlier run may have undone.
+ *
+ * @param replaced the jobs that do not get their whole result from the earlier run
+ */
+export function needsPossiblyUndoneJob(
+  old: StoredRun,
+  run: StoredRun,
+  id: string,
+  replaced: readonly string[],
+): boolean {
+  const { workflow } = run;
+  const successes = replaced.map((other) => [other, "Succeeded"] as const);
+  return ranAfter(old, id).some((cleanup) => {
+    const edited = workflow.jobs[cleanup];
+    if (!mayUndo(required(old.workflow.jobs[cleanup])) || edited?.undoes !== undefined) return false;
+    if (edited === undefined || !dependenciesOf(workflow, cleanup).includes(id)) return true;
+
+    const between = dependenciesOf(workflow, cleanup).filter((other) => dependenciesOf(workflow, other).includes(id));
+    return between.some((other) => replaced.includes(other)) || !runsIf({ ...run, jobs: old.jobs }, cleanup, successes);
+  });
 }
 
 /** Returns the key of a job, or the keys of the instances that a matrix continues with. */

@@ -8,6 +8,7 @@ import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { isFetchUnfinished } from "./git.ts";
 import { needsComparison, type Version } from "./job-changes.ts";
 import { asksForItems } from "./kept-items.ts";
+import { needsPossiblyUndoneJob } from "./possibly-undone.ts";
 import { combinationsOf, findCauses, validInstances } from "./reuse-causes.ts";
 import {
   canStartWork,
@@ -113,6 +114,18 @@ function adopt(current: Version, earlier: EarlierRun, applied: Set<string>): str
   if (program.run.reuse?.keep?.some((id) => whole.has(id))) return "keep cannot override the cause";
   if (running.length === 0) return "no job would run";
   if (omitsUndoer(run, selected, running)) return "the selection omits a cleanup job";
+
+  const replaced = ids.filter((id) => whole.has(id) || partial.has(id));
+  function keepsSuccess(id: string): boolean {
+    const result = earlier.run.jobs.get(id);
+    if (whole.has(id) || result === undefined) return false;
+    if (partial.has(id) && !(selected.includes(id) && validInstances(run, earlier.run, id).length > 0)) return false;
+    return [result, ...(result.instances ?? [])].some(({ phase }) => phase === "Succeeded");
+  }
+
+  const unconfirmed = ids.filter((id) => keepsSuccess(id) && !program.run.reuse?.keep?.includes(id));
+  if (unconfirmed.some((id) => needsPossiblyUndoneJob(earlier.run, run, id, replaced)))
+    return "cleanup may have undone kept work";
 
   const withWarning = (id: string, decision: string) => (warned.has(id) ? `${decision} with a warning` : decision);
 

@@ -13,7 +13,7 @@ import { dependenciesOf, isDue, neverRan, type Phase, required, type StoredRun }
 export const undoesOf = (job: JobSpec | undefined): string[] => [job?.undoes ?? []].flat();
 
 /** Returns the dependents that have run since a job got its result. */
-function ranAfter({ workflow, jobs, history }: StoredRun, id: string): string[] {
+export function ranAfter({ workflow, jobs, history }: StoredRun, id: string): string[] {
   const since = [...history, jobs].filter((results) => results.get(id) === jobs.get(id));
   return Object.keys(workflow.jobs).filter(
     (other) =>
