@@ -82,11 +82,16 @@ export function clientNodeAccess(original: KubeConfigLike, contextName: string |
   config.setCurrentContext(name);
   const { server = "", proxyUrl } = config.getCurrentCluster() ?? {};
   if (!isHttpUrl(server)) throw new Error(`the KubeConfig context ${name} has no cluster with an http or https URL`);
+
+  // Like kubectl, send no credentials to a server without TLS, such as `kubectl proxy`.
+  const withoutCredentials = async () => ({
+    headers: impersonationHeaders({ as: config.getCurrentUser()?.impersonateUser }),
+  });
   return {
     server,
     namespace: context.namespace?.trim() || "default",
     proxy: proxyFor(server, text(proxyUrl), {}),
-    credentials: () => clientNodeCredentials(config),
+    credentials: server.startsWith("https:") ? () => clientNodeCredentials(config) : withoutCredentials,
   };
 }
 

@@ -14,6 +14,8 @@ export interface KubeConfigLike {
   setCurrentContext(context: string): void;
   /** Returns the cluster of the current context. */
   getCurrentCluster(): { readonly server: string; readonly proxyUrl?: string | undefined } | null;
+  /** Returns the user of the current context. */
+  getCurrentUser(): { readonly impersonateUser?: string | undefined } | null;
   /** Adds the credentials of the current context to the options of a request. */
   applyToHTTPSOptions(options: RequestOptions): Promise<void>;
 }

@@ -47,6 +47,23 @@ test.each([
   expect(cluster.namespace).toBe("dev");
 });
 
+test("a server without TLS gets no credentials from a KubeConfig", async () => {
+  const server = await new FaultyServer().start();
+  onTestFinished(() => server.stop());
+  const kubeconfig = new KubeConfig();
+  kubeconfig.loadFromClusterAndUser(
+    { name: "proxy", server: server.url, skipTLSVerify: true },
+    { name: "dev", token: "secret", impersonateUser: "alice" },
+  );
+
+  await using cluster = await connect({ kubeconfig });
+  await cluster.of(configMaps).list({});
+
+  const headers = server.received.at(-1)?.incoming.headers;
+  expect(headers).toMatchObject({ "impersonate-user": "alice" });
+  expect(headers).not.toHaveProperty("authorization");
+});
+
 test("a custom authenticator is called again after its token is rejected", async () => {
   const { server, kubeconfig, lastHeaders } = await arrange({});
   let calls = 0;

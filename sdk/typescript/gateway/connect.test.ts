@@ -201,3 +201,10 @@ test("a download requests only the missing bytes, and continues for as long as i
   expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
   expect(requests.map(({ headers }) => headers.range)).toEqual([undefined, undefined, "bytes=2-", "bytes=4-"]);
 });
+
+test.each(["http://gateway.invalid", "http://127.0.0.1.invalid", "http://localhost@gateway.invalid"])(
+  "%s is rejected, because the token would not be encrypted",
+  (url) => {
+    expect(() => connectGateway({ url, token: "secret" })).toThrow("is not an https URL");
+  },
+);

@@ -9,7 +9,7 @@ import type { Clock } from "#system/ports.ts";
 
 /** The URL of a gateway, and the CA that verifies its certificate. */
 export interface GatewayAddress {
-  /** The URL of the gateway, such as `https://gateway.example.com`. */
+  /** The URL of the gateway, such as `https://gateway.example.com`. Only a loopback address can use `http`. */
   readonly url: string;
   /** The CA certificates to trust, in PEM format. Default: the CAs that Node.js trusts. */
   readonly ca?: string | undefined;
@@ -54,6 +54,14 @@ export async function toGatewayResponse(
   throw statusError(operation, code, text, headers["retry-after"]?.toString(), now);
 }
 
+/** Every request has the user's token, so it must be encrypted unless it stays on this machine. */
+function checkEncrypted(url: string): void {
+  const { protocol, hostname } = new URL(url);
+  if (protocol === "https:" || /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname)) return;
+
+  throw new TypeError(`the gateway ${url} is not an https URL, so your token would not be encrypted; use https://`);
+}
+
 /** Sends requests with a cluster user's credentials. */
 export class Gateway {
   readonly #credentials: (renew: boolean) => Promise<Credentials>;
@@ -65,6 +73,7 @@ export class Gateway {
   readonly url: string;
 
   constructor({ url, ca }: GatewayAddress, credentials: (renew: boolean) => Promise<Credentials>, clock: Clock) {
+    checkEncrypted(url);
     this.url = url;
     this.#credentials = credentials;
     this.#clock = clock;
