@@ -146,3 +146,9 @@ test("kruntimes Secrets and ConfigMaps are directories that the agent finds by n
   ]);
   expect(plan.directories).toEqual(expect.arrayContaining(plan.references.map(({ directory }) => directory)));
 });
+
+test("a stored Pod of 0.6.0 starts without the flag that the agent no longer has", () => {
+  const stored = pod(({ spec }) => spec.initContainers?.[1]?.args?.push("--artifact-port=10844"));
+
+  expect(planPod(stored, layout, new Set(["store"]))).toEqual(planPod(pod(), layout, new Set(["store"])));
+});

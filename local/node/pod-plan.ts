@@ -117,7 +117,8 @@ function planContainer(
   volumes: ReadonlyMap<string, string>,
   layout: NodeLayout,
 ): ContainerPlan | PlanFailure {
-  const args = container.args ?? [];
+  // Stored data: the Pod templates of 0.6.0 have a flag that the current agent does not know.
+  const args = (container.args ?? []).filter((arg) => !arg.startsWith("--artifact-port="));
   if (!components.has(args[0] ?? "")) {
     return {
       reason: "UnsupportedContainer",
@@ -148,7 +149,7 @@ function planContainer(
     const flag = /^(--[a-z-]+=)(.*)$/s.exec(arg);
     return flag === null ? mapped(arg) : `${flag[1]}${mapped(flag[2] ?? "")}`;
   });
-  const sockets = result.map((arg) => /^--(?:artifact-|service-)?socket=(.*)$/.exec(arg)?.[1]);
+  const sockets = result.map((arg) => /^--(?:service-)?socket=(.*)$/.exec(arg)?.[1]);
   const socket = sockets.find((path) => path !== undefined && Buffer.byteLength(path) > maxSocketPath);
   if (socket !== undefined) {
     return {

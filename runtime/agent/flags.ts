@@ -76,8 +76,6 @@ const flagNames = [
   "cluster-uid",
   "previous-clusters",
   ...storeFlagNames,
-  // Stored data: the Pod templates in a local cluster's state directory can have this flag, which has no effect.
-  "artifact-port",
   "references",
   "identity",
   "service-port",
