@@ -6,7 +6,7 @@ import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clusterOn } from "./directory-error.ts";
-import { openSessions, resumeSessions, saveFiles, warnOfLostFiles, withinTime } from "./keep-sessions.ts";
+import { openSessions, resumeSessions, saveFiles, withinTime } from "./keep-sessions.ts";
 import { kubeconfigOf, stateDirectory } from "./state-directory.ts";
 import { type StateFlags, withStateOption } from "./state-option.ts";
 import { stopLocal } from "./stop.ts";
@@ -15,7 +15,6 @@ interface Flags extends StateFlags {
   readonly force?: true;
 }
 
-/** A cluster that does not respond within this time is stopped anyway. */
 const responseTimeoutMs = 10_000;
 const saveTimeoutMs = 300_000;
 
@@ -42,14 +41,16 @@ export const addDown: AddCommand = (parent, env, end) => {
   ]);
 };
 
-/** @throws CliError on a terminal if a session cannot be saved, after the other sessions have been resumed */
+/** @throws CliError if a session cannot be saved, after the other sessions have been resumed */
 async function keepSessions(directory: string, env: Environment): Promise<void> {
   const failures = await inCluster({ kubeconfig: kubeconfigOf(directory) }, env, ({ client }) =>
     trySaving(client, env),
   ).catch((error: unknown) => {
     env.interrupted.throwIfAborted();
-    env.err.write(`Warning: the cluster does not respond, so no session is saved: ${errorMessage(error)}\n`);
-    return [];
+    throw new CliError(`the cluster is still running, because its files could not be saved: ${errorMessage(error)}`, {
+      advice: "Try again. To discard the files of open sessions, add --force.",
+      exitCode: exitCodes.failed,
+    });
   });
   if (failures.length === 0) return;
 
@@ -68,12 +69,6 @@ async function trySaving(client: Client, env: Environment): Promise<string[]> {
     saveFiles(sessions, client, env, signal),
   );
   interrupted.throwIfAborted();
-
-  // A script relies on the cluster being stopped, and nobody is there to try again.
-  if (!env.err.isTerminal) {
-    warnOfLostFiles(failures, env);
-    return [];
-  }
 
   if (failures.length > 0) await resumeSessions(client, env);
   return failures;

@@ -65,10 +65,7 @@ export async function saveFiles(
   async function save(run: Run): Promise<void> {
     const { name, namespace } = run.metadata;
     const runtime = await ignoreNotFound(client.of(runtimes).get({ name: run.spec.runtime, namespace }, signal));
-    if (runtime?.spec.artifactStore === undefined) {
-      env.err.write(`Warning: session ${name} loses its files, because Runtime ${run.spec.runtime} has no store\n`);
-      return;
-    }
+    if (runtime?.spec.artifactStore === undefined) throw new Error(`Runtime ${run.spec.runtime} has no artifact store`);
 
     // A session that its user is already pausing stays paused.
     if (!run.spec.paused) await setMark(run, client, "true");
@@ -84,10 +81,6 @@ export async function saveFiles(
     ),
   );
   return (await Promise.all([...failures, awaitSaves(client, env, signal)])).flat();
-}
-
-export function warnOfLostFiles(failures: readonly string[], env: Environment): void {
-  for (const failure of failures) env.err.write(`Warning: could not save the files of ${failure}\n`);
 }
 
 /** Resumes the sessions that {@link saveFiles} has paused. A session that cannot be resumed keeps its saved files. */

@@ -10,7 +10,7 @@ import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { exportLine } from "../output/export-line.ts";
 import { clusterOn } from "./directory-error.ts";
-import { openSessions, resumeSessions, saveFiles, warnOfLostFiles, withinTime } from "./keep-sessions.ts";
+import { openSessions, resumeSessions, saveFiles, withinTime } from "./keep-sessions.ts";
 import { parseRuntimes, provideRuntimes } from "./runtimes.ts";
 import { startLocal } from "./start.ts";
 import { kubeconfigOf, logOf, stateDirectory } from "./state-directory.ts";
@@ -106,7 +106,7 @@ async function saveBeforeExit(client: Client, env: Environment): Promise<void> {
   const failures = await withinTime(saveTimeoutMs, env, undefined, async (signal) =>
     saveFiles(await openSessions(client, signal), client, env, signal),
   );
-  warnOfLostFiles(failures, env);
+  for (const failure of failures) env.err.write(`Warning: could not save the files of ${failure}\n`);
 }
 
 const readyText = (kubeconfig: string) =>

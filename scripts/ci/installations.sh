@@ -14,7 +14,7 @@ examples=$place/clone/examples/data-sharing
 # works KRT...: checks the main job, a persistent cluster, completion and logs.
 works() (
   state=$place/state
-  trap "${*@Q} local down --state-dir '$state' >/dev/null; rm -rf '$state'" EXIT
+  trap "${*@Q} local down --force --state-dir '$state' >/dev/null; rm -rf '$state'" EXIT
   "$@" local run "$examples/runtime.yaml" "$examples/workflow.yaml" >/dev/null
   KUBECONFIG=$("$@" local up --detach --runtimes bash --state-dir "$state")
   "$@" run --name hello -- echo there >/dev/null </dev/null
@@ -60,7 +60,7 @@ rm -r node_modules package-lock.json
 install --omit=optional
 export HOME=$place/a-home-directory-with-a-very-long-name XDG_STATE_HOME=
 krt=("$(readlink -f "$root/node_modules/.bin/node")" node_modules/kruntimes/bin/krt.mjs)
-trap "${krt[*]@Q} local down >/dev/null; rm -rf '$place'" EXIT
+trap "${krt[*]@Q} local down --force >/dev/null; rm -rf '$place'" EXIT
 KUBECONFIG=$("${krt[@]}" local up --detach --runtimes bash)
 [ "$("${krt[@]}" run -- echo there </dev/null)" = there ]
 printed=$(TERM=xterm timeout 60 script -qec "${krt[*]@Q} session shell" /dev/null </dev/null) && exit 1

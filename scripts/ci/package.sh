@@ -6,7 +6,7 @@ root=$PWD
 place=$(mktemp -d)
 export HOME=$place KUBECONFIG=
 finish() {
-  [ ! -e "$place/node_modules/.bin/krt" ] || (cd "$place" && npx --no -- krt local down --state-dir "$place/state") || true
+  [ ! -e "$place/node_modules/.bin/krt" ] || (cd "$place" && npx --no -- krt local down --force --state-dir "$place/state") || true
   rm -rf "$place"
 }
 trap finish EXIT

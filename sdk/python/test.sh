@@ -7,7 +7,7 @@ krt() { node "${KRT_TEST_PROGRAMS:-../..}/bin/krt.mjs" "$@"; }
 work=$(mktemp -d /tmp/krt-py.XXXXXX)
 finish() {
   # An interrupted .ci/run may have deleted the compiled programs already.
-  node ../../bin/krt.mjs local down --state-dir "$work/state" >/dev/null || true
+  node ../../bin/krt.mjs local down --force --state-dir "$work/state" >/dev/null || true
   rm -rf "$work"
 }
 trap finish EXIT

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { systemConnect } from "#cli/system/connect.ts";
-import { Capture } from "#cli/testing/capture.ts";
 import { pods } from "#kube/builtin.ts";
 import { processesBelow } from "./support/krt.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
@@ -118,18 +117,15 @@ test("down keeps the files of open sessions, and the next up opens only those se
   expect(await readySessions()).not.toContain(paused);
 });
 
-test("if a session cannot be saved, down refuses on a terminal, and warns in a script", async () => {
+test("if a session cannot be saved, down leaves the cluster running unless it is forced", async () => {
   const [session = ""] = await readySessions();
   const tooDeep = "d/".repeat(101);
   expect((await inProcess("session", "exec", session, "--", "mkdir", "-p", tooDeep)).code).toBe(0);
 
-  const terminal = new Capture({ isTerminal: true });
-  const refused = await krtInProcess(kubeconfig, ["local", "down", "--state-dir", directory], { err: terminal });
-  expect(refused).toMatchObject({ code: 1, out: "" });
-  expect(terminal.text).toContain(session);
+  expect(await local("down")).toMatchObject({ code: 1, out: "", err: expect.stringContaining(session) });
   expect(await readySessions()).toHaveLength(4);
 
-  expect(await local("down")).toMatchObject({ code: 0, err: expect.stringContaining(session) });
+  expect((await local("down", "--force")).code).toBe(0);
   expect(await processesBelow(directory)).toEqual([]);
   expect((await local("up", "-d")).code).toBe(0);
 });

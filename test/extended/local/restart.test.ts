@@ -32,7 +32,7 @@ beforeAll(async () => {
   starts = join(directory, "starts");
 });
 afterAll(async () => {
-  await krtInProcess("", ["local", "down", "--state-dir", directory]);
+  await krtInProcess("", ["local", "down", "--force", "--state-dir", directory]);
   await rm(directory, { recursive: true, force: true });
 });
 

@@ -24,7 +24,7 @@ test("the quick start", async () => {
   try {
     await shell.follow(steps);
   } finally {
-    await shell.run("if krt local status; then krt local down; fi");
+    await shell.run("if krt local status; then krt local down --force; fi");
   }
 });
 

@@ -33,7 +33,7 @@ beforeAll(async () => {
   storage.close();
 });
 afterAll(async () => {
-  await krtInProcess("", ["local", "down", "--state-dir", directory]);
+  await krtInProcess("", ["local", "down", "--force", "--state-dir", directory]);
   await rm(directory, { recursive: true, force: true });
 });
 
