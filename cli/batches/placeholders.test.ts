@@ -1,16 +1,21 @@
 import { expect, test } from "vitest";
-import { batchArgs, type PlaceholderFlags, placeholderWarnings } from "./placeholders.ts";
+import { batchArgs, type PlaceholderFlags, placeholderWarning } from "./placeholders.ts";
 
 test.each<[string[], PlaceholderFlags, string]>([
   [["cp", "{}", "out/{#}-{/.}"], {}, "receives {#} and {/.} unchanged"],
   [["echo", "{1}", "{2.}", "{%}", "{= s/a/b/ =}"], {}, "{1} and {2.} and {%} and {= s/a/b/ =}"],
+])("%j with %j causes a warning", (args, flags, warning) => {
+  expect(placeholderWarning(args, flags)).toContain(warning);
+});
+
+test.each<[string[], PlaceholderFlags, string]>([
   [["sh", "-c", 'echo "{}"'], {}, "{} is inside the code of sh -c"],
   [["timeout", "5", "/bin/bash", "-euo", "pipefail", "-lc", "--", "cat {}"], {}, "the code of /bin/bash -lc"],
   [["python3", "-u", "-c", "seen = {}"], {}, "the code of python3 -c"],
   [["node", "-e", "f('@@')"], { replace: "@@" }, "@@ is inside the code of node -e"],
   [["sh", "-c", "cat {.}"], { expand: true }, "{.} is inside"],
-])("%j with %j causes a warning", (args, flags, warning) => {
-  expect(placeholderWarnings(args, flags)).toEqual([expect.stringContaining(warning)]);
+])("%j with %j is rejected, because an item would run as code", (args, flags, message) => {
+  expect(() => batchArgs(args, flags)).toThrow(message);
 });
 
 test.each<[string[], PlaceholderFlags]>([
@@ -21,8 +26,9 @@ test.each<[string[], PlaceholderFlags]>([
   [["echo", "{.}"], { expand: false }],
   [["sh", "-c", "echo {#}"], { expand: true }],
   [["python3", "-c", "seen = {}", "@@"], { replace: "@@" }],
-])("%j with %j causes no warning", (args, flags) => {
-  expect(placeholderWarnings(args, flags)).toEqual([]);
+])("%j with %j is accepted without a warning", (args, flags) => {
+  expect(() => batchArgs(args, flags)).not.toThrow();
+  expect(placeholderWarning(args, flags)).toBeUndefined();
 });
 
 test("a command that needs only the whole item starts without a shell", () => {

@@ -78,29 +78,27 @@ function partsOf(arg: string, { replace = itemPlaceholder, expand }: Placeholder
 
 const isPlaceholder = (_: string, position: number): boolean => position % 2 === 1;
 
-/** Returns a warning for each use of placeholders that probably does not do what the user expects. */
-export function placeholderWarnings(args: readonly string[], flags: PlaceholderFlags): string[] {
-  const { replace = itemPlaceholder, expand, file } = flags;
-  const warnings: string[] = [];
+/** Returns a warning if the arguments have placeholders of GNU parallel that are not expanded. */
+export function placeholderWarning(args: readonly string[], flags: PlaceholderFlags): string | undefined {
+  const { replace = itemPlaceholder, expand } = flags;
   const unexpanded = new Set(
     args.flatMap((arg) => arg.split(replace)).flatMap((text) => text.match(gnuPlaceholder) ?? []),
   );
-  if (expand === undefined && unexpanded.size > 0) {
-    warnings.push(
-      `the program receives ${[...unexpanded].join(" and ")} unchanged. To expand the placeholders of GNU parallel, use --expand. To hide this warning, use --no-expand.`,
-    );
-  }
+  if (expand !== undefined || unexpanded.size === 0) return undefined;
 
+  return `the program receives ${[...unexpanded].join(" and ")} unchanged. To expand the placeholders of GNU parallel, use --expand. To hide this warning, use --no-expand.`;
+}
+
+function rejectItemInCode(args: readonly string[], flags: PlaceholderFlags): void {
+  const { replace = itemPlaceholder, file } = flags;
   const { command, code = "" } = (file === undefined && inlineCode(args)) || {};
   const inCode = partsOf(code, flags).find((part, position) => isPlaceholder(part, position) && part !== "{#}");
   // `sh -c {}` runs a list of commands on purpose.
-  if (inCode !== undefined && code !== replace) {
-    warnings.push(
-      `${inCode} is inside the code of ${command}, so quotes and other special characters in an item run as code. Pass the item as an argument, as in: sh -c 'echo "$1"' sh ${inCode}`,
-    );
-  }
+  if (inCode === undefined || code === replace) return;
 
-  return warnings;
+  throw new CliError(`${inCode} is inside the code of ${command}, so special characters in an item would run as code`, {
+    advice: `Pass the item as an argument, as in: sh -c 'echo "$1"' sh ${inCode}. If the code needs a literal ${inCode}, choose another placeholder with -I.`,
+  });
 }
 
 /** Quotes a string for the shell, and separates the braces of `{}` so that the agent does not replace them. */
@@ -110,11 +108,13 @@ const quoted = (text: string): string => shellQuote(text).replaceAll(itemPlaceho
  * Returns the `args` of the Batch. If `{}` cannot express the command, a shell computes the arguments and then executes
  * the command. This works with agents of every release, and the item is only ever a value in that shell.
  *
- * @throws CliError if a placeholder is not supported
+ * @throws CliError if a placeholder is not supported, or is inside the code of an interpreter
  */
 export function batchArgs(args: readonly string[], flags: PlaceholderFlags): string[] {
   const { replace = itemPlaceholder, file } = flags;
   if (replace === "") throw new CliError("--replace cannot be empty", { advice: "Use a string such as @@." });
+
+  rejectItemInCode(args, flags);
 
   const words = args.map((arg) => partsOf(arg, flags));
   const used = new Set(words.flatMap((parts) => parts.filter(isPlaceholder)).map(expansionOf));

@@ -14,7 +14,7 @@ import { formatDuration } from "#util/duration.ts";
 import { warnAboutLanguage } from "../advice/script-language.ts";
 import { type FileFlags, readInputFiles, withFileErrors } from "../batches/files.ts";
 import { followBatch } from "../batches/follow.ts";
-import { batchArgs, type PlaceholderFlags, placeholderWarnings } from "../batches/placeholders.ts";
+import { batchArgs, type PlaceholderFlags, placeholderWarning } from "../batches/placeholders.ts";
 import { type ItemFlags, readItems } from "../batches/read-items.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -105,7 +105,9 @@ export const addMap: AddCommand = (parent, env, end) => {
     .action(async (args: string[], flags: Flags) => {
       checkProgram(args, flags);
       const translated = batchArgs(args, flags);
-      for (const warning of placeholderWarnings(args, flags)) env.err.write(`Warning: ${warning}\n`);
+      const warning = placeholderWarning(args, flags);
+      if (warning !== undefined) env.err.write(`Warning: ${warning}\n`);
+
       end(await inCluster(flags, env, (cluster) => withFileErrors(map(translated, flags, cluster))));
     });
   withProgramOptions(command, "the program");
