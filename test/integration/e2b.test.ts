@@ -289,7 +289,7 @@ describe("a sandbox", () => {
 
   test("on a local cluster gets an isolated Pod if its Runtime has them, but not the machine's /workspace", async () => {
     await cluster.create(runtimes, bashRuntime({ replicas: 0, isolatedPods: { max: 1 } }, "dedicated"));
-    const own = await Sandbox.create("dedicated", { lifecycle: { onTimeout: "pause", autoResume: true } });
+    const own = await Sandbox.create("dedicated");
     expect((await cluster.get(runs, own.sandboxId)).spec.isolation).toBe("Pod");
     await expect(own.commands.run("true", { cwd: "/workspace" })).rejects.toThrow("has no isolated Pod on Kubernetes");
     await own.kill();

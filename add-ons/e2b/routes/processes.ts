@@ -114,13 +114,13 @@ function commandOf(
 }
 
 /**
- * With its defaults, which include `autoResume`, the OpenAI Agents SDK works in /workspace and empties it. Without a
- * isolated Pod, that would delete the files of other Runs, or of a local cluster's machine.
+ * With its defaults, the OpenAI Agents SDK works in /workspace and empties it. Without an isolated Pod, that would
+ * delete the files of other Runs, or of a local cluster's machine.
  */
-function rejectSharedWorkspace({ run, autoResumeSeconds }: Sandbox, directory: string): void {
+function rejectSharedWorkspace({ run }: Sandbox, directory: string): void {
   // The agents of a local cluster listen on Unix sockets, and their Pods have no mounts.
   const hasOwnMounts = run.spec.isolation === "Pod" && run.status?.endpoint?.protocol === "HTTPS";
-  if (directory !== podPaths.workspace || hasOwnMounts || autoResumeSeconds === undefined) return;
+  if (directory !== podPaths.workspace || hasOwnMounts) return;
   throw httpError(
     400,
     `cwd: ${directory} does not belong to this sandbox, because it has no isolated Pod on Kubernetes; use another directory, or a cluster with gateway.e2b.isolation: Pod`,
