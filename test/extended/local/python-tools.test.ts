@@ -253,6 +253,23 @@ test.each(Object.entries(cases))(
   },
 );
 
+test("a job fails if pdm.lock is outdated", { timeout: 600_000 }, async () => {
+  const pyproject = (range: string) =>
+    `[project]\nname = "app"\nversion = "1"\nrequires-python = ">=3.10"\ndependencies = ["iniconfig${range}"]\n[tool.pdm]\ndistribution = false`;
+  const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
+  const spec = { source: { path: ".", install: { language: "python" } }, jobs };
+  const workflow = { apiVersion: "kruntimes.io/v1alpha1", kind: "Workflow", metadata: { name: "outdated" }, spec };
+  const project = await folderOf({ "pyproject.toml": pyproject("<2"), "workflow.yaml": JSON.stringify(workflow) });
+  await sh(`PDM_USE_VENV=false ${tools}/bin/pdm lock`, project);
+  await writeFile(`${project}/pyproject.toml`, pyproject(">=2"));
+
+  const args = ["workflow", "run", "-f", `${project}/workflow.yaml`, "--follow"];
+  const { code, out, err } = await krtInProcess(cluster.cluster.kubeconfig, args);
+
+  expect(code, out + err).toBe(1);
+  expect(out + err).toContain("has changed since pdm.lock was written");
+});
+
 test.each([
   [
     "hatch-vcs",

@@ -33,7 +33,11 @@ export function changedSinceLock(target: Target, manager: Manager): string | und
     ({ kind, entry }) =>
       kind !== "file" && (at(entry, "metadata") !== undefined || at(entry, "dependencies") === undefined),
   );
-  return shortName(projects.flatMap(({ path, entry }) => changedIn(target, path, at(entry, "metadata")))[0]);
+  // uv can record a project's reference to its own extras as the requirements of those extras.
+  const changed = projects.flatMap(({ path, entry }) =>
+    changedIn(target, path, at(entry, "metadata")).filter((line) => packageName(line) !== nameOf(entry)),
+  );
+  return shortName(changed[0]);
 }
 
 function changedIn({ project, groups, extras }: Target, directory: string, metadata: unknown): string[] {

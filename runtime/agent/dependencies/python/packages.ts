@@ -43,7 +43,9 @@ async function fill(context: PythonContext, python: PythonInstaller, locals: rea
     bundled,
   });
 
-  const notes = usesTool ? await outdatedLockNotes(context, python) : [];
+  if (usesTool) await checkPdmLock(context, python);
+
+  const notes: string[] = [];
   if (obstacle !== undefined)
     notes.push(
       `Warning: ${obstacle}. pip installed the locked versions as constraints instead, and can have chosen other packages.`,
@@ -71,21 +73,18 @@ export async function installPackages(context: PythonContext, python: PythonInst
 }
 
 /** `pdm sync` installs an outdated lock file as it is. */
-async function outdatedLockNotes(context: PythonContext, python: PythonInstaller): Promise<string[]> {
+async function checkPdmLock(context: PythonContext, python: PythonInstaller): Promise<void> {
   const { tool } = context.plan;
-  if (tool?.name !== "pdm") return [];
+  if (tool?.name !== "pdm") return;
 
+  const command = await obtainTool(context, tool);
   try {
-    await python.step(
-      { tool: "pdm", args: ["lock", "--check", "--quiet"] },
-      { subject: "pdm.lock", tool: await obtainTool(context, tool) },
-    );
-    return [];
+    await python.step({ tool: "pdm", args: ["lock", "--check", "--quiet"] }, { subject: "pdm.lock", tool: command });
   } catch (error) {
     if (!(error instanceof StepFailedError)) throw error;
-    return [
-      "Warning: pyproject.toml has changed since pdm.lock was written, and the change is not installed. Run `pdm lock`.",
-    ];
+    throw new InstallFailedError(
+      "pyproject.toml has changed since pdm.lock was written; lock the project again with pdm",
+    );
   }
 }
 

@@ -113,7 +113,7 @@ test("a stray setup.py or setup.cfg does not have to build", () => {
   expect(planOf({ "setup.py": "" }, { isFunction: true }).own).toMatchObject({ locals: [], root: undefined });
 });
 
-test("a change to a workspace member is not silently ignored", () => {
+test("a change to a workspace member fails until the project is locked again", () => {
   const uvLock = `[[package]]
 name = "lib"
 source = { editable = "lib" }
@@ -122,7 +122,8 @@ metadata = { requires-dist = [{ name = "a", specifier = ">=1" }], requires-dev =
     planOf({ "pyproject.toml": "", "uv.lock": uvLock, "lib/pyproject.toml": `[project]\n${text}` }).notes;
 
   expect(notesWith('dependencies = ["a>=1"]')).toEqual([]);
-  expect(notesWith('dependencies = ["a>=2"]')).toEqual([expect.stringContaining("the requirement for a has changed")]);
+  expect(notesWith('dependencies = ["a>=1", "lib[more]"]')).toEqual([]);
+  expect(() => notesWith('dependencies = ["a>=2"]')).toThrow("the requirement for a has changed");
 });
 
 test("a project that uses groups must build", () => {

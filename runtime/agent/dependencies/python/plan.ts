@@ -121,12 +121,12 @@ function planProject(target: Target): PythonPlan {
 
 /** Plans a project that only its own tool can install. */
 function planAsLocked(target: Target, manager: Manager, member?: string): PythonPlan {
-  const plan = planWithTool(target, manager, member);
   const changed = changedSinceLock(target, manager);
-  if (changed === undefined) return plan;
+  if (changed === undefined) return planWithTool(target, manager, member);
 
-  const note = `Warning: the requirement for ${changed} has changed since uv.lock was written, and the change is not installed. Run \`uv lock\`.`;
-  return { ...plan, notes: [...plan.notes, note] };
+  throw new InstallFailedError(
+    `the requirement for ${changed} has changed since uv.lock was written; lock the project again with uv`,
+  );
 }
 
 /** Returns the uv workspace whose lock file has the target as a member. */
