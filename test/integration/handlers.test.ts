@@ -196,7 +196,7 @@ test("krt fails if masking changed the results that it prints", async () => {
   });
 });
 
-test("a result lists the fields that masking changed, and the SDK warns once", async () => {
+test("a Secret in a return value fails the item, and the SDK warns about masked output", async () => {
   const warn = vi.spyOn(process, "emitWarning");
   onTestFinished(() => warn.mockRestore());
   const source = "export const handle = ([value, text]) => { process.stdout.write(text); return value; };";
@@ -212,11 +212,20 @@ test("a result lists the fields that masking changed, and the SDK warns once", a
       { env },
     ),
   ).toEqual([
-    { index: 0, value: "b***ton", masked: ["value"] },
+    { index: 0, error: expect.objectContaining({ reason: "OutputsInvalid" }) },
     { index: 1, value: 1, stdout: "***", masked: ["stdout"] },
     { index: 2, value: exact },
   ]);
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/item 0 .* Secret/), "KruntimesWarning"]]);
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/item 1 .* Secret/), "KruntimesWarning"]]);
+});
+
+test("a Secret in an output fails the item", async () => {
+  const args = ["sh", "-c", 'echo "sport=$1" > "$KRUNTIME_OUTPUTS"', "sh"];
+
+  expect(await Array.fromAsync(sdk.map(["badminton", "chess"], { args, env }))).toEqual([
+    { index: 0, exitCode: 0, error: expect.objectContaining({ reason: "OutputsInvalid" }) },
+    { index: 1, exitCode: 0, outputs: { sport: "chess" } },
+  ]);
 });
 
 test("a value that is nested too deeply for clients fails only its item", async () => {

@@ -7,7 +7,7 @@ import { type IndexSet, setOf, unite } from "#util/index-set.ts";
 import type { Segment } from "./batch-results.ts";
 import type { ItemDirectories } from "./item-directories.ts";
 import type { Item, ItemList } from "./item-list.ts";
-import { failure, type ItemEnd, resultLine } from "./item-result.ts";
+import { failure, type ItemEnd, resultLine, withoutSecrets } from "./item-result.ts";
 import { ItemWorker, type WorkerContext } from "./item-worker.ts";
 import { ResultBuffer } from "./result-buffer.ts";
 
@@ -109,7 +109,7 @@ export class ChunkRunner {
       };
 
       const onItem: WorkerContext["onItem"] = (item, end, isDiskFull) =>
-        isDiskFull ? this.#stopForDisk(item, end) : this.#note(item, end);
+        isDiskFull ? this.#stopForDisk(item, end) : this.#note(item, withoutSecrets(end, this.#context.masking));
       this.#worker = new ItemWorker(left, { ...this.#context, onReady, onItem });
       left = await this.#worker.run();
     }

@@ -93,14 +93,33 @@ export function textOf(printed: ItemOutput | undefined, masking: Secrets): strin
   return head + gapNotice + (lineStart > 0 ? end : end.slice(unsafeLength(masking.secrets)));
 }
 
+const jsonString = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
+
+/** Masking encodes the text as UTF-8, which replaces lone surrogates even if it finds no Secret. */
+const isUnchanged = (text: string, maskedText: string): boolean =>
+  maskedText === text || maskedText === text.toWellFormed();
+
+/** Fails an item whose return value or outputs contain a Secret, because masking would change its result. */
+export function withoutSecrets(end: ItemEnd, { secrets, mask }: Secrets): ItemEnd {
+  if (secrets.length === 0 || end.error !== undefined) return end;
+
+  const { json, outputs, ...rest } = end;
+  const strings: string[] = json?.match(jsonString)?.map((string) => JSON.parse(string)) ?? [];
+  const texts = [...strings, ...Object.entries(outputs ?? {}).flat()];
+  if (texts.every((text) => isUnchanged(text, mask(text)))) return end;
+
+  const subject = json === undefined ? "an output" : "the return value";
+  const message = `${subject} contains the value of a Secret; keep values that are not secret in a ConfigMap`;
+  return { ...rest, ...failure("OutputsInvalid", message) };
+}
+
 export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number, masking: Secrets): string {
   const masked = new Set<MaskedField>();
   const maskIn =
     (field: MaskedField, mask = masking.mask) =>
     (text: string) => {
       const maskedText = mask(text);
-      // Masking encodes the text as UTF-8, which replaces lone surrogates even if it finds no Secret.
-      if (maskedText === text || maskedText === text.toWellFormed()) return text;
+      if (isUnchanged(text, maskedText)) return text;
 
       masked.add(field);
       return maskedText;
@@ -111,7 +130,7 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
   const outputMask = end.error === undefined ? masking.mask : textMask(secrets, { mayBeCutOff: true });
   const { input, exitCode, outputs, files, error, json } = end;
   const maskString = (string: string) => JSON.stringify(maskIn("value")(JSON.parse(string)));
-  const value = secrets.length === 0 ? json : json?.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, maskString);
+  const value = secrets.length === 0 ? json : json?.replace(jsonString, maskString);
   // The standard output of a successful item is data, so nothing is inserted into it.
   const stdout = (error ? textOf : headOf)(end.stdout, { secrets, mask: maskIn("stdout", outputMask) });
   const stderr = textOf(end.stderr, { secrets, mask: maskIn("stderr", outputMask) });
