@@ -3,7 +3,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import { patternAdvice, patterns } from "#api/schema/patterns.ts";
 import { type CodeReader, FunctionCodeError, isRepository, specOfCode } from "#sdk/functions/code.ts";
 import { deployFunction } from "#sdk/functions/deploy.ts";
-import { withKeptSettings } from "#sdk/functions/kept-settings.ts";
+import { keptRuntime, withKeptSettings } from "#sdk/functions/kept-settings.ts";
 import { latestSpec } from "#sdk/functions/manage.ts";
 import { settingsMissingFrom } from "#sdk/functions/removals.ts";
 import type { Scaling } from "#sdk/functions/scaling.ts";
@@ -46,8 +46,8 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     .description(
       "Loads a function from a file (.py, .mjs, .js, .ts or .sh), a folder or a Git repository into warm Pods, and waits until it " +
         "receives all calls. The previous revision serves until then, and keeps serving if the new code fails to load. The " +
-        "function keeps its number of replicas unless you set it. A new function has one replica. It also keeps its requests, " +
-        "its variables, and the fields that have no flag. Repeat all other flags, such as --limit, in every deployment.",
+        "function keeps its number of replicas unless you set it. A new function has one replica. It also keeps the Runtime " +
+        "that you chose, and the other settings that you omit. Repeat --handler, --ref and --git-secret in every deployment.",
     )
     .argument("<FILE|DIR|URL>", "file, folder or Git repository that contains the handler")
     .option(
@@ -57,7 +57,10 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     )
     .option("--name <name>", "name of the deployed function (default: the name of the file, folder or repository)")
     .addOption(labelOption("function"))
-    .option("-r, --runtime <name>", "Runtime to use (default: python, node or bash, depending on the file extension)")
+    .option(
+      "-r, --runtime <name>",
+      "Runtime to use (default: the one that you chose earlier, or else python, node or bash, depending on the file extension)",
+    )
     .option("--ref <ref>", "branch, tag or commit of the Git repository (default: its default branch)")
     .option("--git-secret <name>", "Secret with the credentials for the Git repository")
     .option(
@@ -92,9 +95,10 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
   const { env } = cluster;
   if (flags.name !== undefined) checkName(flags.name);
 
-  const requested = await buildSpec(from, flags, cluster);
-  const name = flags.name ?? defaultName(from, requested);
-  const spec = withKeptSettings(requested, await latestSpec(name, cluster), flags.removeEnv ?? []);
+  const name = flags.name ?? (await defaultName(from, cluster));
+  const before = await latestSpec(name, cluster);
+  const requested = await buildSpec(from, flags.runtime ?? keptRuntime(before), flags, cluster);
+  const spec = withKeptSettings(requested, before, flags.removeEnv ?? []);
   const kept = settingsMissingFrom(requested, spec);
   if (kept.length > 0) env.err.write(`Keeping earlier settings: ${kept.join(", ")}.\n`);
 
@@ -121,8 +125,13 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
     );
 }
 
-async function buildSpec(from: string, flags: Flags, cluster: ClusterContext): Promise<RunSpec> {
-  const { handler, runtime, ref, gitSecret, removeEnv, parallelism } = flags;
+async function buildSpec(
+  from: string,
+  runtime: string | undefined,
+  flags: Flags,
+  cluster: ClusterContext,
+): Promise<RunSpec> {
+  const { handler, ref, gitSecret, removeEnv, parallelism } = flags;
   const callTimeout = flags.callTimeout === undefined ? undefined : formatDuration(flags.callTimeout);
   const code = {
     from,
@@ -143,13 +152,15 @@ async function buildSpec(from: string, flags: Flags, cluster: ClusterContext): P
   });
 }
 
+/** Reading the path as a file reports why it cannot be listed. */
+const isFolder = async (path: string, { env }: ClusterContext): Promise<boolean> =>
+  (await env.files.list(path).catch(() => undefined)) !== undefined;
+
 export function codeReader(cluster: ClusterContext): CodeReader {
   const { files, err, interrupted } = cluster.env;
   return {
     async read(path) {
-      // Reading the path as a file reports why it cannot be listed.
-      const isFolder = (await files.list(path).catch(() => undefined)) !== undefined;
-      if (!isFolder) return (await import("../manifests/read-text.ts")).readScript(path, files);
+      if (!(await isFolder(path, cluster))) return (await import("../manifests/read-text.ts")).readScript(path, files);
 
       const { describeLeftOut, packFolder, SourceFolderError } = await import("#sdk/source/pack-folder.ts");
       const folder = await packFolder(path).catch((error: unknown) => {
@@ -174,9 +185,10 @@ function checkName(name: string): void {
 }
 
 /** @throws CliError if the name of the file, folder or repository has no character that a name can have */
-function defaultName(from: string, { source }: RunSpec): string {
+async function defaultName(from: string, cluster: ClusterContext): Promise<string> {
+  const isFile = !isRepository(from) && !(await isFolder(from, cluster));
   const last = isRepository(from) ? from.replace(/\/+$/, "").replace(/^.*[/:]|\.git$/g, "") : basename(resolve(from));
-  const name = (source?.inline === undefined ? last : last.replace(/\.\w+$/, ""))
+  const name = (isFile ? last.replace(/\.\w+$/, "") : last)
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, "-")
     .replaceAll(/^-+|-+$/g, "");

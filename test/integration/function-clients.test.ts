@@ -120,12 +120,13 @@ describe.each([
     await client.deleteFunction(name);
   });
 
-  test("a deployment of code keeps the variables and the requests, until it removes them", async () => {
+  test("a deployment of code keeps the variables, requests and limits, until it removes them", async () => {
     const client = clientOf();
     const name = `${prefix}-secret`;
     const from = await save(`${name}.py`, readsPassword);
     await client.deployFunction(name, { from, env: { PASSWORD: { valueFrom }, A: "1" }, requests: { runs: 2 } });
     await client.deployFunction(name, { from, limits: { disk: "1Gi" } });
+    await client.deployFunction(name, { from });
     expect(await client.callFunction(name)).toBe(13);
     expect((await templateOf(name)).resources).toEqual({ requests: { runs: 2 }, limits: { disk: "1Gi" } });
     expect((await templateOf(name)).env).toEqual([
@@ -135,7 +136,7 @@ describe.each([
 
     const warnings: string[] = [];
     const onWarning = (text: string) => warnings.push(text);
-    await client.deployFunction(name, { from, removeEnv: ["PASSWORD"], requests: {} }, { onWarning });
+    await client.deployFunction(name, { from, removeEnv: ["PASSWORD"], requests: {}, limits: {} }, { onWarning });
     expect(await client.callFunction(name)).toBe(0);
     expect(warnings).toEqual([expect.stringContaining("settings: variable PASSWORD, runs request, disk limit. ")]);
     await client.deleteFunction(name);
@@ -415,6 +416,20 @@ describe("a function Run", () => {
     );
     expect(responses).toEqual([1]);
   });
+});
+
+test("a deployment of code keeps the Runtime and the parallelism that an earlier deployment chose", async () => {
+  await server.create(runtimes, bashRuntime({}, "sandboxed"));
+  const from = await save("placed.py", returning(1));
+  const chosen = { runtime: "sandboxed", mode: { function: { parallelism: 1 } } };
+  await krt(`function deploy ${from} --runtime sandboxed --parallelism 1`);
+
+  await krt(`function deploy ${from}`);
+  expect(await templateOf("placed")).toMatchObject(chosen);
+
+  await gateway.deployFunction("placed", { from });
+  expect(await templateOf("placed")).toMatchObject(chosen);
+  await cluster.deleteFunction("placed");
 });
 
 test("krt function deploy keeps what kubectl has patched in, and --remove-env removes a variable", async () => {

@@ -10,7 +10,7 @@ import pytest
 from kruntimes import Cluster, FunctionNotReadyError, StatusError, connect_async
 from kruntimes.endpoints import find
 from kruntimes.functions import ApiServerFunctions
-from kruntimes.kept_settings import with_kept_settings
+from kruntimes.kept_settings import kept_runtime, with_kept_settings
 from kruntimes.requests import Request, json_request
 from kruntimes.settings import env_of
 
@@ -50,7 +50,7 @@ def test_a_function_is_updated_rolled_back_scaled_and_deleted(cluster: Cluster, 
 
 def test_a_deployment_warns_about_the_settings_that_it_removes(cluster: Cluster, tmp_path: Path) -> None:
     cluster.deploy_function("staged", handler(tmp_path, ": return 1"), env={"STAGE": "prod"}, parallelism=2)
-    with pytest.warns(UserWarning, match="settings: parallelism"), pytest.raises(FunctionNotReadyError):
+    with pytest.raises(FunctionNotReadyError):
         cluster.deploy_function("staged", handler(tmp_path, " return 2"))
     with pytest.warns(UserWarning, match=r"settings: variable STAGE\. "):
         cluster.deploy_function("staged", handler(tmp_path, ": return 2"), parallelism=3, remove_env=["STAGE"])
@@ -65,12 +65,18 @@ def test_a_deployment_keeps_the_requests(cluster: Cluster, tmp_path: Path) -> No
     cluster.delete_function("kept")
 
 
-def test_variables_and_fields_without_an_argument_are_kept() -> None:
+def test_only_a_runtime_that_the_language_does_not_select_is_kept() -> None:
+    assert [kept_runtime(before) for before in ({"runtime": "sandboxed"}, {"runtime": "python"}, {})] == ["sandboxed", None, None]
+
+
+def test_omitted_settings_are_kept() -> None:
     reference = {"valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}}
     env = env_of({"KEPT": reference, "REMOVED": reference, "REPLACED": reference, "PLAIN": "1"})
-    before = {"env": env, "priority": 5, "timeout": "1h", "mode": {"function": {"handler": "a.old", "parallelism": 2}}}
+    limited = {"resources": {"limits": {"memory": "1Gi"}}}
+    before = {**limited, "env": env, "priority": 5, "timeout": "1h", "mode": {"function": {"handler": "a.old", "parallelism": 2}}}
     spec = {"env": env_of({"REPLACED": "2"}), "mode": {"function": {"handler": "a.new"}}}
-    expected = {**spec, "env": env_of({"KEPT": reference, "REPLACED": "2", "PLAIN": "1"}), "priority": 5}
+    expected = {**spec, "env": env_of({"KEPT": reference, "REPLACED": "2", "PLAIN": "1"}), "priority": 5, **limited}
+    expected["mode"] = {"function": {"handler": "a.new", "parallelism": 2}}
     assert with_kept_settings(spec, before, ["REMOVED"]) == expected
 
 

@@ -22,7 +22,7 @@ import { type CodeReader, type FunctionCode, functionCodeNames, specOfCode } fro
 import { type DeployOptions, deployFunction } from "./deploy.ts";
 import type { CallOptions, CallRoute } from "./functions.ts";
 import { type FunctionInfo, functionInfoOf } from "./info.ts";
-import { withKeptSettings } from "./kept-settings.ts";
+import { keptRuntime, withKeptSettings } from "./kept-settings.ts";
 import {
   awaitRollout,
   deleteFunction,
@@ -141,10 +141,11 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
         read: async (path) => (await import("./code-files.ts")).readCode(path),
         store: (folder, runtime) => prepareSource(folder, route.upload(runtime), { ...(signal && { signal }) }),
       };
-      const spec =
-        "from" in code
-          ? withKeptSettings(await specOfCode(code, reader), await backend.latestSpec(name), code.removeEnv ?? [])
-          : withRunDefaults(code);
+      if (!("from" in code)) return functionInfoOf(await backend.deploy(name, withRunDefaults(code), options));
+
+      const before = await backend.latestSpec(name);
+      const requested = await specOfCode({ ...code, runtime: code.runtime ?? keptRuntime(before) }, reader);
+      const spec = withKeptSettings(requested, before, code.removeEnv ?? []);
       return functionInfoOf(await backend.deploy(name, spec, options));
     },
     async callFunction(name, input, options = {}) {

@@ -5,7 +5,7 @@ import { specDuration } from "#sdk/durations.ts";
 import { envOf, type ResourceOptions, resourcesOf, type Variables } from "#sdk/runs/settings.ts";
 import type { PackedFolder } from "#sdk/source/pack-folder.ts";
 
-/** The code of a function, and its settings. */
+/** The code of a function, and its settings. A later deployment keeps the Runtime and the settings that it omits. */
 export interface FunctionCode extends ResourceOptions {
   /** The path of a file or a folder, or the URL of a Git repository. */
   readonly from: string;

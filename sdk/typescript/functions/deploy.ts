@@ -20,7 +20,7 @@ import type { Scaling } from "./scaling.ts";
 /** Options for deploying a function. */
 export interface DeployOptions extends Scaling, RolloutOptions {
   /**
-   * Called if a deployment removes something, such as a limit that you did not repeat. Default:
+   * Called if a deployment removes something, such as a variable that your RunSpec lacks. Default:
    * `process.emitWarning`.
    */
   readonly onWarning?: ((text: string) => void) | undefined;

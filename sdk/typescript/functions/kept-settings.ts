@@ -1,20 +1,24 @@
-/**
- * Carries settings over to the next deployment of a function's code. They are the settings that someone else may have
- * added with kubectl, and without which the handler would fail.
- */
+/** Carries settings over to the next deployment of a function's code, so that an omitted option changes nothing. */
 import type { RunSpec } from "#api/kinds/run.ts";
 
 /** Each deployment sets these fields again. */
 const replacedFields = ["runtime", "source", "mode", "env", "resources"];
-const replacedFunctionFields = ["handler", "installDependencies", "parallelism", "callTimeout", "idleTimeoutSeconds"];
+const replacedFunctionFields = ["handler", "installDependencies", "idleTimeoutSeconds"];
 /** The fields that a function Run supports, and a Function does not. */
 const runOnlyFields = ["workspace", "timeout", "termination", "retryPolicy", "ttlSecondsAfterFinished"] as const;
 
 const without = <T extends object>(fields: T | undefined, names: readonly string[]): Partial<T> =>
   Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => !names.includes(name))) as Partial<T>;
 
+/** A function that has no other Runtime uses one of these, depending on the language of its code. */
+const defaultRuntimes = ["python", "node", "bash"];
+
+/** Returns the Runtime for a deployment that specifies none, or undefined if the language selects it. */
+export const keptRuntime = (before: RunSpec | undefined): string | undefined =>
+  before === undefined || defaultRuntimes.includes(before.runtime) ? undefined : before.runtime;
+
 /**
- * Adds the variables, the requests, and the fields that have no option.
+ * Adds the settings that the deployment omits.
  *
  * @param removeEnv the names of the variables that must not be kept
  */
@@ -24,12 +28,12 @@ export function withKeptSettings(spec: RunSpec, before: RunSpec | undefined, rem
   // A variable keeps its position, because another order would create a revision.
   const kept = (before.env ?? []).filter(({ name }) => !removeEnv.includes(name));
   const env = [...new Map([...kept, ...(spec.env ?? [])].map((one) => [one.name, one])).values()];
-  const requests = spec.resources?.requests ?? before.resources?.requests;
+  const resources = { ...before.resources, ...spec.resources };
   return {
     ...without(before, [...replacedFields, ...runOnlyFields]),
     ...spec,
     mode: { function: { ...without(before.mode?.function, replacedFunctionFields), ...spec.mode.function } },
     ...(env.length > 0 && { env }),
-    ...(requests && { resources: { ...spec.resources, requests } }),
+    ...(Object.keys(resources).length > 0 && { resources }),
   };
 }

@@ -22,22 +22,10 @@ export function settingsMissingFrom(other: RunSpec, spec: RunSpec): string[] {
   return settingsOf(spec).filter((setting) => !otherSettings.has(setting));
 }
 
-/** A deployment that specifies no Runtime uses one of these, depending on the language. */
-const defaultRuntimes = ["python", "node", "bash"];
-
-/** Warns about the settings of the previous deployment that the new deployment does not repeat. */
+/** Warns about the settings of the previous deployment that the new deployment removes. */
 export function removalWarnings(before: RunSpec | undefined, after: RunSpec): string[] {
-  if (before === undefined) return [];
+  const removed = before === undefined ? [] : settingsMissingFrom(after, before);
+  if (removed.length === 0) return [];
 
-  const warnings: string[] = [];
-  const removed = settingsMissingFrom(after, before);
-  if (removed.length > 0)
-    warnings.push(
-      `this deployment removes earlier settings: ${removed.join(", ")}. To keep them, deploy again with them.`,
-    );
-  if (defaultRuntimes.includes(after.runtime) && !defaultRuntimes.includes(before.runtime))
-    warnings.push(
-      `this deployment moves the function from Runtime ${before.runtime} to the default Runtime ${after.runtime}. To move it back, deploy again and specify Runtime ${before.runtime}.`,
-    );
-  return warnings;
+  return [`this deployment removes earlier settings: ${removed.join(", ")}. To keep them, deploy again with them.`];
 }

@@ -18,7 +18,6 @@ from typing import Any, TypeVar
 
 from . import requests
 from .errors import FunctionNotReadyError, NoAgentError, StatusError
-from .kept_settings import with_kept_settings
 from .models import Function, LogLine, Revision
 from .requests import Request, gateway_path, json_request, resource_path
 
@@ -66,8 +65,7 @@ class Functions(ABC):
     def __init__(self, namespace: str) -> None:
         self._namespace = namespace
 
-    def deploy(self, name: str, spec: Object, remove_env: Sequence[str], scaling: Object, timeout: float | None) -> Steps[Function]:
-        spec = with_kept_settings(spec, (yield from self._latest_spec(name)), remove_env)
+    def deploy(self, name: str, spec: Object, scaling: Object, timeout: float | None) -> Steps[Function]:
         applied = yield from self._apply(name, spec, scaling)
         for warning in applied.get("warnings", []):
             warnings.warn(f"function {name}: {warning}", stacklevel=2)
@@ -99,7 +97,7 @@ class Functions(ABC):
     def list_all(self) -> Steps[list[Function]]:
         return [function_of(one) for one in (yield Request("GET", self._list_path()))["items"]]
 
-    def _latest_spec(self, name: str) -> Steps[Object]:
+    def latest_spec(self, name: str) -> Steps[Object]:
         """Includes changes that are not yet deployed. A Function that is being deleted passes nothing on to its successor."""
         found = yield from _if_visible(self._get(name))
         return {} if found is None or "deletionTimestamp" in found["metadata"] else dict(found["spec"]["template"]["spec"])
@@ -281,8 +279,8 @@ class ApiServerFunctions(Functions):
         applied = yield from self._write(name, spec, scaling)
         return {**applied, "warnings": _removal_warnings(previous, applied["spec"]["template"]["spec"])}
 
-    def _latest_spec(self, name: str) -> Steps[Object]:
-        if spec := (yield from super()._latest_spec(name)):
+    def latest_spec(self, name: str) -> Steps[Object]:
+        if spec := (yield from super().latest_spec(name)):
             return spec
         run = yield from _if_visible(Request("GET", self._path("runs", name)))
         return dict(run["spec"]) if run and "function" in run["spec"].get("mode", {}) else {}
@@ -394,17 +392,7 @@ def _settings(spec: Object) -> list[str]:
 def _removal_warnings(before: Object, after: Object) -> list[str]:
     kept = _settings(after)
     removed = ", ".join(setting for setting in _settings(before) if setting not in kept)
-    found = [f"this deployment removes earlier settings: {removed}. To keep them, deploy again with them."] if removed else []
-
-    # A deployment that specifies no Runtime uses one of these, depending on the language.
-    defaults = ("python", "node", "bash")
-    old, new = before.get("runtime"), after.get("runtime")
-    if old is not None and old not in defaults and new in defaults:
-        found.append(
-            f"this deployment moves the function from Runtime {old} to the default Runtime {new}. "
-            f"To move it back, deploy again and specify Runtime {old}."
-        )
-    return found
+    return [f"this deployment removes earlier settings: {removed}. To keep them, deploy again with them."] if removed else []
 
 
 def _failure(name: str, status: Object, is_available: bool) -> FunctionNotReadyError:

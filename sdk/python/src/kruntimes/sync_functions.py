@@ -14,7 +14,7 @@ from .arguments import duration_of, seconds
 from .code import read_code, settings_of
 from .errors import StatusError
 from .functions import ApiServerFunctions, Functions, GatewayFunctions, Steps, scaling_of
-from .kept_settings import check_removed
+from .kept_settings import check_removed, kept_runtime, with_kept_settings
 from .models import Function
 from .requests import Request
 from .settings import Amounts, Variables, with_resources
@@ -52,8 +52,8 @@ class FunctionMethods(Feature):
         concurrent calls of each replica, and `call_timeout_seconds` limits each call. `env`, `requests` and `limits`
         are the same as for `submit_task`, and apply to each replica.
 
-        The function keeps its number of replicas unless you set it, as in `scale_function`. It also keeps its `requests`, the
-        fields that have no argument, and its variables, unless `remove_env` names them.
+        The function keeps its number of replicas unless you set it, as in `scale_function`. It also keeps the Runtime that you chose,
+        the settings that you omit, and its variables, unless `remove_env` names them.
 
         Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout_seconds`. The previous
         revision then keeps serving.
@@ -62,11 +62,12 @@ class FunctionMethods(Feature):
         call_timeout = duration_of("call_timeout_seconds", call_timeout_seconds)
         check_removed(remove_env, env or {})
         scaling = scaling_of(replicas, min_replicas, max_replicas)
-        code = to_thread(read_code, source, handler, runtime, ref, git_secret)
+        before = perform(self._api, self._functions.latest_spec(name))
+        code = to_thread(read_code, source, handler, runtime or kept_runtime(before), ref, git_secret)
         spec = with_resources({**settings_of(code, env, parallelism, call_timeout), "source": code.source}, requests, limits)
         if isinstance(code.source, PackedFolder):
             spec["source"] = source_of(code.source, upload_sender(self._api, self.namespace, code.runtime))
-        return perform(self._api, self._functions.deploy(name, spec, remove_env, scaling, timeout))
+        return perform(self._api, self._functions.deploy(name, with_kept_settings(spec, before, remove_env), scaling, timeout))
 
     def get_function(self, name: str) -> Function:
         """Returns the current state of a Function, with its revision history."""
