@@ -24,13 +24,16 @@ import { cannotStartReasons } from "../step/status.ts";
 import { failsRun, isUnsuccessful, sumOfJobs, wasReplaced } from "../work/derive.ts";
 import { failsToStart } from "../work/start.ts";
 
+const matrixStartReasons = ["ExpressionFailed", "ArtifactAmbiguous", "StatusTooLarge"] as const;
+export type MatrixStartReason = (typeof matrixStartReasons)[number];
+
 /** The reasons why a matrix job fails. The job takes its instance's reason if that is more specific than JobFailed. */
 export const instanceFailedReasons = ["JobFailed", "WorkspaceLost", ...cannotStartReasons] as const;
 export type InstanceFailedReason = (typeof instanceFailedReasons)[number];
 
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type JobMatrixEvent =
-  | CommonJobEvent
+  | CommonJobEvent<MatrixStartReason>
   /** The matrix is known. `former` lists instances that are no longer in it. */
   | { type: "MATRIX_RESOLVED"; instances: number; former?: FormerInstance[]; now: number }
   /** The statuses of the instances. */
@@ -147,9 +150,11 @@ export const jobMatrixMachine = setup({
       description: "The job is waiting for the jobs in `needs` to finish.",
       on: {
         ...awaitsNeeds,
+        // Only the run can stop a whole matrix.
+        CANCEL: { ...awaitsNeeds.CANCEL, meta: { writer: "controller", reason: updates.cancelReasons } },
         IF_EVALUATED: [...skipsByIf, failsByIf],
         SOURCE_FAILED: failsWithoutSource(updates.close),
-        CANNOT_START: failsToStart(updates.close),
+        CANNOT_START: failsToStart(updates.close, matrixStartReasons),
         MATRIX_RESOLVED: [
           {
             guard: { type: "hasNoInstances", params: ({ event }) => event },
@@ -195,7 +200,7 @@ export const jobMatrixMachine = setup({
             target: "Cancelled",
             actions: write(cancel),
             description: "The instances have finished because the workflow is stopping.",
-            meta: { writer: "controller", reason: updates.jobCancelReasons },
+            meta: { writer: "controller", reason: updates.cancelReasons },
           },
           {
             guard: { type: "anInstanceOrOutputFailed", params: ({ event }) => event },

@@ -30,6 +30,14 @@ import { write } from "../lib/write.ts";
 import { type AbsenceEvent, childGuards, followsChild } from "../work/child.ts";
 import { failsToStart } from "../work/start.ts";
 
+const childStartReasons = [
+  "ExpressionFailed",
+  "ArtifactMissing",
+  "ArtifactAmbiguous",
+  "ArtifactStoreMismatch",
+] as const;
+export type ChildStartReason = (typeof childStartReasons)[number];
+
 /** Names the child of a job, which is a WorkflowRun or a Batch. */
 export type ChildName = { workflowRunName: string } | { batchName: string };
 
@@ -47,7 +55,7 @@ interface ChildFailure extends updates.End, updates.RetryFacts {
 
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type JobWorkflowEvent =
-  | CommonJobEvent
+  | CommonJobEvent<ChildStartReason>
   | QueueEvent
   /** The values that the job passes to its child are known. */
   | { type: "INPUTS_RESOLVED"; now: number }
@@ -155,14 +163,15 @@ export const jobWorkflowMachine = setup({
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "The job is waiting for the jobs in `needs` to finish.",
+      description:
+        "The job is not ready to run. It is waiting for the jobs in `needs`, for the Git source, or for its turn in a concurrency group.",
       on: {
         ...awaitsNeeds,
         IF_EVALUATED: [...skipsByIf, failsByIf],
         GROUP_NOT_HELD: awaitsGroup,
         GROUP_REJECTED: endsInGroup(updates.close),
         SOURCE_FAILED: failsWithoutSource(updates.close),
-        CANNOT_START: failsToStart(updates.close),
+        CANNOT_START: failsToStart(updates.close, childStartReasons),
         INPUTS_RESOLVED: {
           target: "Queued",
           actions: write(queue),

@@ -72,7 +72,7 @@ export const skipsWaiting = {
   actions: write(withRequest(updates.end, requestWhileWaiting)),
   description:
     "The workflow or the matrix began to stop before the job could start. A cleanup job survives a Stop or a timeout.",
-  meta: { writer: "controller", reason: updates.jobCancelReasons },
+  meta: { writer: "controller", reason: [...updates.cancelReasons, "InstanceFailed"] },
 } as const;
 
 /** The transition of SUPERSEDED for a stopping job, which keeps the reason for which it began to stop. */

@@ -4,6 +4,7 @@ import { withParent } from "../lib/flatten.ts";
 import { stay } from "../lib/observe.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
+import { jobAbortReasons, jobStartReasons } from "../step/status.ts";
 import { followsSteps, withCause } from "../work/chain.ts";
 import { pausesCleanup } from "../work/cleanup.ts";
 import { failsToStart } from "../work/start.ts";
@@ -42,7 +43,8 @@ export const jobMachine = jobSetup.createMachine({
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "The job is waiting for the jobs in `needs` to finish, or for its turn.",
+      description:
+        "The job is not ready to run. It is waiting for the jobs in `needs`, for the Git source, or for its turn in a concurrency group.",
       on: {
         ...awaitsNeeds,
         IF_EVALUATED: [
@@ -65,7 +67,7 @@ export const jobMachine = jobSetup.createMachine({
         },
         GROUP_REJECTED: endsInGroup(updates.end),
         SOURCE_FAILED: failsWithoutSource(updates.end),
-        CANNOT_START: failsToStart(updates.end),
+        CANNOT_START: failsToStart(updates.end, jobStartReasons),
         INPUTS_RESOLVED: [
           {
             guard: "keptStepsLeftFiles",
@@ -232,10 +234,7 @@ export const jobMachine = jobSetup.createMachine({
             target: "Failed",
             actions: write(updates.stopped),
             description: "The job could not continue, and no running or cleanup steps remain.",
-            meta: {
-              writer: "controller",
-              reason: ["NameCollision", "ChildRefused", "PodStartFailed", "WorkspaceLost", "Timeout"],
-            },
+            meta: { writer: "controller", reason: jobAbortReasons },
           },
         ],
         SUSPENSION_SEEN: pausesCleanup<updates.JobFields>(),

@@ -2,7 +2,7 @@ import { emit, setup } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { StoredTypes } from "../lib/meta.ts";
-import { hasNamesLeft } from "../step/status.ts";
+import { hasNamesLeft, type JobStartReason } from "../step/status.ts";
 import {
   type ChainEvent,
   chainGuards,
@@ -34,7 +34,7 @@ import * as updates from "./status.ts";
  * contains the outputs that have a value.
  */
 export type JobEvent =
-  | CommonJobEvent
+  | CommonJobEvent<JobStartReason>
   | QueueEvent
   /**
    * Started jobs are waiting for the API server, or for a slot in this job's full Runtime. `backlog` is their number.

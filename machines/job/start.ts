@@ -89,8 +89,8 @@ export interface Slots {
 
 type SlotFacts = Slots & { readonly isBackingOff: boolean };
 
-/** The events of every kind of job. */
-export type CommonJobEvent =
+/** The events of every kind of job. The kinds differ in the reasons why they cannot start. */
+export type CommonJobEvent<StartReason extends CannotStartReason = "ExpressionFailed"> =
   /** The run, the matrix or the concurrency group asks the job to stop. */
   | ({ type: "CANCEL"; now: number } & CancelFacts)
   /** The phases of the direct and indirect dependencies. */
@@ -100,7 +100,7 @@ export type CommonJobEvent =
   /** The run will not get its Git source. */
   | ({ type: "SOURCE_FAILED" } & CommitUse & StartFailure)
   /** An expression or artifact that the job needs has no value, or the job does not fit into the status. */
-  | ({ type: "CANNOT_START"; reason: CannotStartReason } & StartFailure)
+  | ({ type: "CANNOT_START"; reason: StartReason } & StartFailure)
   /** A Skip WorkflowAction has selected the job, and has reopened it in the same status write. */
   | ({ type: "SKIP_REQUESTED" } & updates.Skipping)
   /** The plan of a run with `spec.reuse` keeps the job's earlier result. */

@@ -17,7 +17,7 @@ import { timestamp } from "#util/time.ts";
 import { step } from "../lib/settle.ts";
 import { clip, notSucceeded } from "../lib/text.ts";
 import { newStep, restoreStep, stepMachine, stepStatus } from "../step/machine.ts";
-import { cannotStartReasons, type SkipReason, skipReasonOf } from "../step/status.ts";
+import { type SkipReason, scriptStartReasons, skipReasonOf } from "../step/status.ts";
 import { isActive, isUnsuccessful } from "../work/derive.ts";
 
 /** A job's status without its phase. */
@@ -282,7 +282,7 @@ export function renameWorkspace(fields: JobFields): JobFields {
 
 /** Step reasons that describe the job's failure better than StepFailed does. */
 function reasonOf(step: string | undefined): SkipReason {
-  return (["WorkspaceLost", ...cannotStartReasons] as const).find((reason) => reason === step) ?? "StepFailed";
+  return (["WorkspaceLost", ...scriptStartReasons] as const).find((reason) => reason === step) ?? "StepFailed";
 }
 
 /** Records the end of the job. */

@@ -41,7 +41,7 @@ export type StepGateEvent =
   /** The job has reached the gate. */
   | ({ type: "DUE" } & Due)
   /** The gate is due, but a value in its message does not exist. */
-  | { type: "CANNOT_START"; reason: updates.CannotStartReason; message: string; now: number }
+  | { type: "CANNOT_START"; reason: "ExpressionFailed"; message: string; now: number }
   /** The gate's duration has elapsed. `outputs` are the defaults, and are absent if an output has none. */
   | { type: "DEADLINE_PASSED"; outputs?: Record<string, string>; now: number }
   /**
@@ -121,7 +121,7 @@ export const stepGateMachine = setup({
       description: "The gate is waiting for its job to start, or for earlier steps to finish.",
       on: {
         TURN_SEEN: awaitsStart,
-        CANNOT_START: failsToStart(updates.fail),
+        CANNOT_START: failsToStart(updates.fail, ["ExpressionFailed"]),
         DUE: [
           {
             guard: { type: "excludesUnknownUser", params: ({ event }) => event },

@@ -20,7 +20,7 @@ export type StepEvent =
   /** The step is due. `runName` is the name of the Run to create. */
   | { type: "DUE"; runName: string; now: number }
   /** The step is due, but no Run can be built from it. */
-  | { type: "CANNOT_START"; reason: updates.CannotStartReason; message: string; continued?: boolean; now: number }
+  | { type: "CANNOT_START"; reason: updates.ScriptStartReason; message: string; continued?: boolean; now: number }
   /** The job, or the step that uses the Action, has ended. */
   | { type: "PARENT_ENDED"; reason: updates.SkipReason; message: string; now: number }
   /** The Run exists and has not ended. */
@@ -114,7 +114,7 @@ export const stepMachine = setup({
       description: "The step is waiting for its job to start, or for earlier steps to finish.",
       on: {
         TURN_SEEN: awaitsStart,
-        CANNOT_START: failsToStart(updates.fail),
+        CANNOT_START: failsToStart(updates.fail, updates.scriptStartReasons),
         DUE: {
           target: "Running",
           actions: [write(updates.start), "createRun"],

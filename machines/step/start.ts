@@ -68,7 +68,18 @@ export const awaitsStart = [
     target: "Skipped",
     actions: write(skipWithJob),
     description: "The job is stopping, and this is not a cleanup step or has no time left.",
-    meta: { writer: "controller", reason: updates.skipReasons },
+    meta: {
+      writer: "controller",
+      reason: [
+        "StepFailed",
+        "TimedOut",
+        "Stopped",
+        "Terminated",
+        "InstanceFailed",
+        "Superseded",
+        ...updates.jobAbortReasons,
+      ],
+    },
   },
   {
     guard: { type: "anEarlierStepFailed", params: facts<StepStartFacts> },

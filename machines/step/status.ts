@@ -7,35 +7,44 @@ import { clip } from "../lib/text.ts";
 /** A step's status without its phase. */
 export type StepFields = Omit<StepStatus, "phase">;
 
-/** The reasons why a step or job that is due cannot start. */
-export const cannotStartReasons = [
+/** The reasons why a script that is due cannot start. */
+export const scriptStartReasons = [
   "ExpressionFailed",
   "ArtifactMissing",
   "ArtifactAmbiguous",
   "ArtifactStoreMismatch",
-  "EnvironmentNotAllowed",
   "SourceFailed",
-  "StatusTooLarge",
-  "Superseded",
-  "ConcurrencyDeadlock",
 ] as const satisfies readonly Reason[];
+export type ScriptStartReason = (typeof scriptStartReasons)[number];
+
+/** The reasons why a job with steps cannot start. */
+export const jobStartReasons = [...scriptStartReasons, "EnvironmentNotAllowed", "StatusTooLarge"] as const;
+export type JobStartReason = (typeof jobStartReasons)[number];
+
+/** The reasons why any job does not start. A matrix, a run and its caller take them over from a failed job. */
+export const cannotStartReasons = [...jobStartReasons, "Superseded", "ConcurrencyDeadlock"] as const;
 export type CannotStartReason = (typeof cannotStartReasons)[number];
 
-/** The reasons why a step is skipped. */
+/** The reasons why a job that has started cannot continue. */
+export const jobAbortReasons = [
+  "NameCollision",
+  "ChildRefused",
+  "PodStartFailed",
+  "WorkspaceLost",
+  "Timeout",
+] as const satisfies readonly Reason[];
+
+/** The reasons why a job or an Action ends before one of its steps has started. The step takes the same reason. */
 export const skipReasons = [
   "ConditionNotMet",
   "StepFailed",
   "NeedsNotSucceeded",
   "LeftOut",
-  "WorkspaceLost",
-  "Timeout",
   "TimedOut",
   "Stopped",
   "Terminated",
   "InstanceFailed",
-  "NameCollision",
-  "ChildRefused",
-  "PodStartFailed",
+  ...jobAbortReasons,
   ...cannotStartReasons,
 ] as const satisfies readonly Reason[];
 export type SkipReason = (typeof skipReasons)[number];

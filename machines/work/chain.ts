@@ -5,7 +5,7 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { causeOf, type OutputsFailedReason, type RetryFacts, skipWaiting } from "../job/status.ts";
 import { write } from "../lib/write.ts";
-import { cannotStartReasons } from "../step/status.ts";
+import { scriptStartReasons } from "../step/status.ts";
 import { type CleanupFacts, isCleaningUp } from "./cleanup.ts";
 import { hasStepToStart, isActive, sumOfSteps } from "./derive.ts";
 import { type Cause, facts, type Update } from "./start.ts";
@@ -90,7 +90,7 @@ export function followsSteps<Fields extends WithSteps>({
         description: "A step did not succeed, or an output has no value or is too large.",
         meta: {
           writer: "controller",
-          reason: ["StepFailed", "WorkspaceLost", "OutputsTooLarge", ...cannotStartReasons],
+          reason: ["StepFailed", "WorkspaceLost", "OutputsTooLarge", ...scriptStartReasons],
         },
       },
       {

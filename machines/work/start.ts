@@ -1,7 +1,6 @@
 /** The transitions that jobs and steps share: both wait until they are due, and may never start. */
 import type { Reason } from "#api/status/reasons.ts";
 import { write } from "../lib/write.ts";
-import { cannotStartReasons } from "../step/status.ts";
 
 /** The status update of a transition: the fields after an event. */
 export type Update<Fields, Event> = (fields: Fields, event: Event) => Fields;
@@ -36,12 +35,14 @@ export const ifGuards = {
 };
 
 /** Returns the transition for a job or step whose inputs cannot be resolved. */
-export function failsToStart<Fields extends object>(fail: Update<Fields, Cause<(typeof cannotStartReasons)[number]>>) {
+export function failsToStart<Fields extends object, const R extends Reason>(
+  fail: Update<Fields, Cause<NoInfer<R>>>,
+  reasons: readonly R[],
+) {
   return {
     target: "Failed",
     actions: write(fail),
-    description:
-      "The job or step cannot start, because a required value or artifact is missing, or the WorkflowRun's status is too large.",
-    meta: { writer: "controller", reason: cannotStartReasons },
+    description: "The job or step cannot start, because something that it needs is missing or invalid.",
+    meta: { writer: "controller", reason: reasons },
   } as const;
 }

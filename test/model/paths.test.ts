@@ -2,6 +2,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { stableJson } from "#util/json.ts";
 import { coverageOf, coverageTable } from "./coverage.ts";
 import { everyPath, sampleInputs, walkRoutes } from "./every-path.ts";
+import { ListedReasons } from "./listed-reasons.ts";
 import { modelled } from "./models.ts";
 import { Replay } from "./replay.ts";
 import { count, coveringPaths } from "./walk.ts";
@@ -18,7 +19,8 @@ describe.each(modelled)("$name", (lifecycle) => {
   const { machine, walk } = lifecycle;
   const starts = [lifecycle.initial(), ...(walk.starts ?? [])];
   const covering = coveringPaths(lifecycle);
-  const replay = new Replay(lifecycle);
+  const reasons = new ListedReasons(lifecycle);
+  const replay = new Replay(lifecycle, (...taken) => reasons.tryIn(...taken));
   /** The final statuses of the paths on the pure machine, computed once for all tests. */
   let ends: string[][] | undefined;
   const pureEnds = () => {
@@ -57,6 +59,11 @@ describe.each(modelled)("$name", (lifecycle) => {
 
   // These statecharts store no phase. For the attempt, restart.test.ts crashes the agent at every step instead.
   if (lifecycle.persistence === undefined) return;
+
+  test("each transition can record every reason that it lists", () => {
+    pureEnds();
+    expect(reasons.unrecorded()).toEqual([]);
+  });
 
   test("a path ends the same when each step goes through the status", () => {
     const stored = new Replay(lifecycle);

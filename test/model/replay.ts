@@ -65,6 +65,13 @@ function substateProblems(
   return [`drawn from ${expected.from} to ${expected.to}, went from ${from} to ${to}`];
 }
 
+/** Is called for each transition that a replay takes, with the snapshot before the event. */
+type TransitionListener = (
+  drawn: TransitionModel,
+  snapshot: AnyMachineSnapshot,
+  event: { readonly type: string },
+) => void;
+
 /** Replays the paths of one statechart, and checks every step against its oracle. */
 export class Replay {
   readonly statechart: StatechartModel;
@@ -80,9 +87,11 @@ export class Replay {
   lastEffects: readonly string[] = [];
   readonly #of: ModelledStatechart;
   readonly #fitsSchema: ValidateFunction | undefined;
+  readonly #onTransition: TransitionListener | undefined;
 
-  constructor(of: ModelledStatechart) {
+  constructor(of: ModelledStatechart, onTransition?: TransitionListener) {
     this.#of = of;
+    this.#onTransition = onTransition;
     this.statechart = describe(of.machine);
     this.rejectable = rejectableOf(this.statechart);
     const ajv = new Ajv({ strict: false, validateFormats: false });
@@ -139,6 +148,7 @@ export class Replay {
     }
 
     if (drawn !== undefined) {
+      this.#onTransition?.(drawn, snapshot, event);
       const move = { before, event, after, effects: types };
       problems.push(...this.#of.oracle.check(move), ...endStateProblems(this.#of.oracle, move));
       const writers = this.#of.oracle.writersOf(move);

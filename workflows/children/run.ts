@@ -5,7 +5,7 @@ import { annotations, apiVersion, workflowSecrets } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { childRunName } from "#api/names.ts";
 import { runs } from "#api/resources.ts";
-import type { CannotStartReason } from "#machines/step/status.ts";
+import type { ScriptStartReason } from "#machines/step/status.ts";
 import { formatDuration } from "#util/duration.ts";
 import { formatErrors } from "../compile/field-error.ts";
 import { type ContextValues, evaluateTemplate } from "../expressions/evaluate.ts";
@@ -59,7 +59,7 @@ export interface ChildRunInput extends ValueOrigins {
 export type ChildRunResult =
   | { readonly ok: true; readonly run: New<Run> }
   /** RuntimeNotFound means that the caller should retry once the Runtime exists. Every other reason fails the step. */
-  | { readonly ok: false; readonly reason: "RuntimeNotFound" | CannotStartReason; readonly message: string };
+  | { readonly ok: false; readonly reason: "RuntimeNotFound" | ScriptStartReason; readonly message: string };
 
 /**
  * Builds the child Run for one attempt of a step. It has a controller owner and no TTL, so the Run and its artifacts

@@ -5,8 +5,7 @@ import type { FailureCause } from "#api/runs/spec.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { JobFields } from "#machines/job/status.ts";
-import type { ChildName, ChildProgress } from "#machines/job-workflow/machine.ts";
-import type { CannotStartReason } from "#machines/step/status.ts";
+import type { ChildName, ChildProgress, ChildStartReason } from "#machines/job-workflow/machine.ts";
 import type { JobPlan } from "#workflows/plan.ts";
 import type { Found, ObservedState } from "../run/context.ts";
 import type { JobContext } from "./context.ts";
@@ -16,7 +15,7 @@ export type Child = KubeObject & { readonly status?: { readonly startTime?: stri
 export interface NotBuilt {
   readonly ok: false;
   /** Default: ExpressionFailed. */
-  readonly reason?: CannotStartReason;
+  readonly reason?: ChildStartReason;
   readonly message: string;
   readonly waitsForRuntime?: true;
 }

@@ -1,6 +1,6 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { requestOnceReady } from "#machines/job/cancel.ts";
-import type { jobMatrixMachine } from "#machines/job-matrix/machine.ts";
+import type { jobMatrixMachine, MatrixStartReason } from "#machines/job-matrix/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { sumOfJobs } from "#machines/work/derive.ts";
 import { instancesIn, remainingFormerInstances } from "#workflows/matrix/instances.ts";
@@ -64,7 +64,7 @@ function instanceContexts(context: JobContext): JobContext[] {
   }));
 }
 
-function matrixError(context: JobContext): StartError | undefined {
+function matrixError(context: JobContext): StartError<MatrixStartReason> | undefined {
   const { job, jobs, plan } = context;
   const known = matrixOf(context);
   if (!known.ok) {

@@ -3,7 +3,7 @@ import { type jobMachine, newJob } from "#machines/job/machine.ts";
 import type { Comparison, Slots } from "#machines/job/start.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import type { CannotStartReason } from "#machines/step/status.ts";
+import type { JobStartReason } from "#machines/step/status.ts";
 import { parseTime } from "#util/time.ts";
 import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
 import { isComparison, isImplicitJob } from "#workflows/plan.ts";
@@ -114,8 +114,8 @@ function ignoresReplacement(context: JobContext): boolean {
   return holdsWith(context.jobs) && (!expectsFailure || holdsWith(withReplacedAsFailed(context.jobs)));
 }
 
-export interface StartError {
-  readonly reason: CannotStartReason;
+export interface StartError<Reason extends JobStartReason = JobStartReason> {
+  readonly reason: Reason;
   readonly message: string;
 }
 
@@ -123,7 +123,10 @@ export const rejectionOf = (context: JobContext): StartError | undefined =>
   context.values.dialect?.rejection(context.job, jobValuesOf(context));
 
 /** Reports an error in the job's inputs. */
-export function observeStartError(context: JobContext, error: StartError | undefined) {
+export function observeStartError<Reason extends JobStartReason>(
+  context: JobContext,
+  error: StartError<Reason> | undefined,
+) {
   return error && { ...error, ...continuedMarker(context), now: context.now };
 }
 

@@ -3,7 +3,7 @@ import { isInstalling } from "#api/runs/spec.ts";
 import { whyNeverFits } from "#api/runtimes/spec.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { StepEvent, stepMachine } from "#machines/step/machine.ts";
-import { cannotStartReasons, hasNamesLeft, type StepFields } from "#machines/step/status.ts";
+import { hasNamesLeft, type StepFields } from "#machines/step/status.ts";
 import { noStepEnded } from "#machines/work/derive.ts";
 import { timestamp } from "#util/time.ts";
 import { keptFiles } from "#workflows/children/workspace.ts";
@@ -35,8 +35,7 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
     // A missing Runtime may still be created. The workspace reports that it is waiting for the Runtime.
     if (built?.ok !== false || built.reason === "RuntimeNotFound") return undefined;
 
-    const reason = cannotStartReasons.find((each) => each === built.reason) ?? "ExpressionFailed";
-    return { reason, message: built.message, ...continuedAtStart(context), now: context.now };
+    return { reason: built.reason, message: built.message, ...continuedAtStart(context), now: context.now };
   },
   DUE(context) {
     const built = plannedRun(context);

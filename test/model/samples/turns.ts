@@ -103,7 +103,7 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     { ...sourceFailed, expectsFailure: true },
     { ...sourceFailed, expectsFailure: true, hasCheckout: true },
   ],
-  CANNOT_START: [{ type: "CANNOT_START", reason: "ArtifactMissing", message, now }],
+  CANNOT_START: [{ type: "CANNOT_START", reason: "ExpressionFailed", message, now }],
   ADOPT: [
     ...adoptions,
     adopt({ ...earlierEnd, phase: "Failed", reason: "StepFailed", message }),

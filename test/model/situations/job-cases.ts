@@ -186,7 +186,7 @@ const deployment: JobSpec = {
 export function groupCases<Event>(
   build: JobSpec,
   resolved: Event,
-): Record<string, Case<Objects, Event | CommonJobEvent | QueueEvent>> {
+): Record<string, Case<Objects, Event | CommonJobEvent<"EnvironmentNotAllowed"> | QueueEvent>> {
   const plan = planWith({ ...build, concurrency: { group: "deploy" } });
   const message = "displaced";
   const member = (phase: ConcurrencyStatus["phase"], more: Partial<ConcurrencyStatus> = {}): Objects => ({
