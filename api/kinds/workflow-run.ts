@@ -175,7 +175,10 @@ const nestedStep = {
       maxLength: 256,
     }),
   ),
-  phase: Enum(stepPhases, { description: "Current phase of the step." }),
+  phase: Enum(stepPhases, {
+    description:
+      "Current phase of the step. `Waiting` means that its job has not started, or that an earlier step has not finished.",
+  }),
   attempt: Type.Optional(Type.Integer({ description: "Attempt number of the step's Run, starting at 1.", minimum: 1 })),
   collision: Type.Optional(
     Type.Integer({
@@ -290,7 +293,10 @@ const JobMove = Type.Object({
 });
 
 export const JobStatus = Type.Object({
-  phase: Enum(jobPhases, { description: "Current phase of the job." }),
+  phase: Enum(jobPhases, {
+    description:
+      "Current phase of the job. `Waiting` means that the job is not ready to run, because of its `needs`, its Git source or its concurrency group. `Queued` means that the job is ready, and starts when a slot is free or its retry delay has passed.",
+  }),
   reason: reason(),
   message: message(),
   attempt: Type.Optional(

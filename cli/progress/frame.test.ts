@@ -33,7 +33,7 @@ const view: View = {
 
 test("a frame shows workflow trees, Runs and long waits", () => {
   expect(frame(view, options)).toEqual([
-    "· ci-1  Waiting  0/2 jobs, 1 failed",
+    "◌ ci-1  Queued  0/2 jobs, 1 failed",
     "├─ ✖ test  Failed  1s",
     "│     ArtifactMissing: no artifact x",
     "└─ ◌ build  Queued",

@@ -70,7 +70,7 @@ test.each<[string, JobSpec]>([
 
   await simulation.elapse(30_000);
   expect([...runMessages()]).toEqual([expect.stringMatching(/^Runtime bash has no ready Pod yet: exceeded quota/)]);
-  expect(displayRunPhase(status())).toBe(kind === "a called Workflow" ? "Running" : "Waiting");
+  expect(displayRunPhase(status())).toBe(kind === "a called Workflow" ? "Running" : "Queued");
 
   await simulation.elapse(620_000);
   const required = /action required: Runtime bash cannot start a Pod: exceeded quota/;

@@ -28,6 +28,9 @@ test.each<[string, JobStatus, string]>([
 
 test.each<[string, JobStatus[], string]>([
   ["only waits for approval", [{ phase: "Succeeded" }, atGate, { phase: "Waiting" }], "Waiting"],
+  ["only waits for a Pod", [waits("NoReadyPods"), { phase: "Waiting" }], "Queued"],
+  ["only waits for its next attempt", [{ phase: "Queued" }], "Queued"],
+  ["waits for approval and for a Pod", [atGate, waits("NoReadyPods")], "Waiting"],
   ["executes a job beside a gate", [atGate, running], "Running"],
   ["is between two jobs", [{ phase: "Succeeded" }, { phase: "Waiting" }], "Running"],
   ["has a matrix that cannot start", [{ ...running, instances: 2 }, tooLarge, waits("NoReadyPods")], "Stuck"],

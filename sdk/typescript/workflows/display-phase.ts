@@ -16,7 +16,10 @@ import { needsAction, type Wait } from "#api/status/action-required.ts";
 import type { Reason } from "#api/status/reasons.ts";
 import { scriptsOf } from "#api/workflows/job-times.ts";
 
-/** `Queued` work starts automatically. `Stuck` work cannot start until someone acts. */
+/**
+ * `Waiting` work is not ready to run. `Queued` work is ready, and starts automatically. `Stuck` work cannot start until
+ * someone acts.
+ */
 export type DisplayPhase = JobPhase | StepPhase | WorkflowRunPhase | "Stuck";
 
 /** The reasons of a step that has no Pod to run on. */
@@ -65,7 +68,7 @@ export function groupPhase<Phase extends string>(phase: Phase, members: readonly
 /** Finds the status of a called WorkflowRun by its name. */
 type CalledRuns = (name: string) => WorkflowRunStatus | undefined;
 
-/** Returns the phase to display for a WorkflowRun. A run that only waits for a gate, a group or a Pod is `Waiting`. */
+/** Returns the phase to display for a WorkflowRun. A run in which no job is executing is not `Running`. */
 export function displayRunPhase(
   status: WorkflowRunStatus | undefined,
   called: CalledRuns = () => undefined,
@@ -73,9 +76,10 @@ export function displayRunPhase(
   if (status?.phase !== "Running") return status?.phase ?? "Pending";
 
   const jobs = jobPhases(status, called, new Set());
-  if (groupPhase("Running", jobs) === "Running" && (status.waiting === undefined || jobs.some(isExecuting)))
-    return "Running";
-  return jobs.includes("Stuck") || needsAction(status.waiting ?? {}) ? "Stuck" : "Waiting";
+  const phase = groupPhase("Running", jobs);
+  if (phase === "Running" && (status.waiting === undefined || jobs.some(isExecuting))) return "Running";
+  if (phase === "Stuck" || needsAction(status.waiting ?? {})) return "Stuck";
+  return phase === "Queued" ? phase : "Waiting";
 }
 
 /** Like {@link displayRunPhase}, for the runs of a list, in which it also finds the called runs. */

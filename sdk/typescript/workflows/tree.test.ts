@@ -219,7 +219,7 @@ test("an unfinished run shows why a job has no workspace, and a finished run doe
   } as const;
   const status: WorkflowRunStatus = { phase: "Running", conditions: [blocker], jobs: { build: { phase: "Queued" } } };
   expect(render(status)).toEqual([
-    "· demo  Waiting",
+    "◌ demo  Queued",
     "│  WorkspaceCapacity: job build waits for a place for its files: there is no Runtime bahs",
     "└─ ◌ build  Queued",
   ]);
