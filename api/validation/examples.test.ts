@@ -3,8 +3,10 @@ import { join } from "node:path";
 import { Ajv, type ValidateFunction } from "ajv";
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
+import { propertiesOf } from "#util/json.ts";
 import { isKind, type Kind, kinds } from "../crd/kinds.ts";
 import { type Structural, structural } from "../crd/structural.ts";
+import { type WorkflowAction, WorkflowActionSpec, workflowActionVerbs } from "../kinds/workflow-action.ts";
 import { apiVersion } from "../labels.ts";
 import type { KubeObject } from "../meta.ts";
 import { validateCreate } from "./index.ts";
@@ -53,6 +55,19 @@ test.each(manifests)("%s would be accepted", (_, object) => {
   validate("spec" in object ? object.spec : undefined);
   expect(validate.errors ?? []).toEqual([]);
   expect(validateCreate(kind, object)).toEqual([]);
+});
+
+test.each(workflowActionVerbs)("the examples show the action %s with all of its parameters", (verb) => {
+  const actions = manifests.flatMap(([, object]) =>
+    object.kind === "WorkflowAction" ? [object as WorkflowAction] : [],
+  );
+  const specs = actions.map(({ spec }) => spec).filter(({ action }) => action === verb);
+  expect(specs).not.toEqual([]);
+
+  const field = verb.toLowerCase();
+  const declared = Object.keys(structural(WorkflowActionSpec).properties?.[field]?.properties ?? {});
+  const shown = specs.flatMap((spec) => Object.keys(propertiesOf(propertiesOf(spec)[field])));
+  expect(new Set(shown)).toEqual(new Set(declared));
 });
 
 test("the data-sharing example matches the specification", () => {

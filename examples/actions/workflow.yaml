@@ -1,5 +1,5 @@
-# A WorkflowRun that you can suspend, resume, approve, stop, terminate and retry. Its `approve` step is a gate, which waits for an
-# answer. If nobody answers within five seconds, the gate opens and uses its default value:
+# A WorkflowRun that you can suspend, resume, approve, stop, terminate, retry and skip. Its `approve` step is a gate, which waits for
+# an answer. If nobody answers within five seconds, the gate opens and uses its default value:
 #
 #   npx --no -- krt local run examples/actions --follow
 #
@@ -21,16 +21,22 @@ spec:
           image: docker.io/library/debian:bookworm-slim
 ---
 apiVersion: kruntimes.io/v1alpha1
-kind: WorkflowRun
+kind: Workflow
 metadata:
   name: rollout
 spec:
+  inputs:
+    suite: { default: quick }
   jobs:
     build:
       runs-on: bash
+      outputs: { version: "1.0" }
       steps:
         - name: build
           run: sleep 1; echo built
+        # Any other suite fails, so that you can try a Retry and a Skip on a failed job.
+        - name: test
+          run: test "${{ inputs.suite }}" = quick
     deploy:
       needs: [build]
       runs-on: bash
@@ -53,3 +59,10 @@ spec:
       steps:
         - name: tidy
           run: echo "tidied up"
+---
+apiVersion: kruntimes.io/v1alpha1
+kind: WorkflowRun
+metadata:
+  name: rollout
+spec:
+  workflowRef: { name: rollout }

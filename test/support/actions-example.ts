@@ -49,9 +49,12 @@ export async function applyExampleActions({ client, namespace, run, action }: Ex
 
   await run(({ jobs: all }) => all?.build?.phase === "Running");
   await applyAction("suspend");
-  await run(({ phase, jobs: all }) => phase === "Suspended" && all?.build?.phase === "Succeeded");
+  await run(({ phase, jobs: all }) => phase === "Suspended" && all?.build?.steps?.[0]?.phase === "Succeeded");
   await applyAction("resume");
   await gateWaits(1);
+  await applyAction("suspend");
+  await applyAction("resume-keep-gates");
+  await run(({ phase, jobs: all }) => phase === "Running" && all?.deploy?.phase === "Suspended");
   await applyAction("approve");
   const approved = await ended();
   expect(approved?.phase).toBe("Succeeded");
@@ -64,18 +67,31 @@ export async function applyExampleActions({ client, namespace, run, action }: Ex
   expect(stopped).toMatchObject({ phase: "Failed", reason: "Stopped", attempt: 2 });
   expect(jobs(stopped)).toEqual(["build Succeeded", "deploy Cancelled", "tidy Succeeded"]);
 
-  await applyAction("retry");
+  await applyAction("retry-failed");
   await gateWaits(3);
   await applyAction("decline");
   const declined = await ended();
   expect(declined).toMatchObject({ phase: "Failed", reason: "JobFailed" });
   expect(declined?.jobs?.deploy?.steps?.[0]).toMatchObject({ phase: "Failed", message: "not on a Friday" });
 
-  await applyAction("retry");
-  await gateWaits(4);
+  const failedBuild = async (attempt: number) => {
+    const { status } = await run((each) => each.attempt === attempt && each.phase === "Failed");
+    expect(status?.jobs?.build?.steps?.map(({ phase }) => phase)).toEqual(["Succeeded", "Failed"]);
+    return status?.jobs?.build?.steps?.map(({ runName }) => runName) ?? [];
+  };
+  await applyAction("retry-inputs");
+  const [built, tested] = await failedBuild(4);
+  await applyAction("retry-from-failed-step");
+  const [kept, repeated] = await failedBuild(5);
+  expect(kept).toBe(built);
+  expect(repeated).not.toBe(tested);
+
+  await applyAction("skip");
+  const { status: skipped } = await gateWaits(6);
+  expect(skipped?.jobs?.build).toMatchObject({ reason: "SkippedByUser", outputs: { version: "1.1" } });
   await applyAction("terminate");
   const terminated = await ended();
   expect(terminated).toMatchObject({ phase: "Failed", reason: "Terminated" });
-  expect(jobs(terminated)).toEqual(["build Succeeded", "deploy Cancelled", "tidy Skipped"]);
-  expect([...left], "every wish is played").toEqual([]);
+  expect(jobs(terminated)).toEqual(["build Skipped", "deploy Cancelled", "tidy Skipped"]);
+  expect([...left], "every manifest is applied").toEqual([]);
 }

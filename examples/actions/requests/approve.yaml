@@ -9,3 +9,4 @@ spec:
   resume:
     nodeFieldSelector: name=deploy/approve
     outputParameters: { environment: production }
+    message: checked on staging

@@ -1,4 +1,5 @@
-# Restarts a finished WorkflowRun. The `deploy` job and the jobs that depend on it run again.
+# Restarts a finished WorkflowRun. The `deploy` job and the jobs that depend on it run again, even if they succeeded.
+# To run every job again, select `type=Job`.
 apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowAction
 metadata:
