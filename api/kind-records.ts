@@ -125,8 +125,8 @@ export const kindRecords = {
     resource: resources.workflowRuns,
     shortNames: ["wfr"],
     description: "A WorkflowRun is one execution of a Workflow, or of jobs that are defined inline.",
-    // An empty value selects the unfinished runs.
-    selectable: [".status.completionTime"],
+    // An empty completionTime selects the unfinished runs.
+    selectable: [".status.phase", ".status.completionTime"],
     conditions: {
       Succeeded: "True if the run succeeded, and False if it did not. Absent until the run finishes.",
       Finished: "The run has finished, with any outcome. The condition is absent before that.",

@@ -70,6 +70,7 @@ spec:
           description: Which job is waiting, and why.
           priority: 1
       selectableFields:
+        - jsonPath: .status.phase
         - jsonPath: .status.completionTime
       subresources:
         status: {}
@@ -618,12 +619,38 @@ spec:
                       container:
                         description: Container image, as a string or as `{image, env}`. If the job is isolated on its `runs-on` Runtime, the steps run in this image. Otherwise, the job runs on the Runtime that is named after the image.
                         x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          image:
+                            description: Name of the container image.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          env:
+                            description: Environment variables.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
                       services:
                         description: Services that run for the duration of the job, each as `{image, env, ports, options}`. In an isolated job, they are containers of the job's Pod.
                         type: object
                         maxProperties: 16
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            image:
+                              description: Name of the container image.
+                              nullable: true
+                              x-kubernetes-preserve-unknown-fields: true
+                            env:
+                              description: Environment variables.
+                              nullable: true
+                              x-kubernetes-preserve-unknown-fields: true
+                            ports:
+                              description: Ports of the service, as `PORT` or `HOST:CONTAINER`.
+                              nullable: true
+                              x-kubernetes-preserve-unknown-fields: true
+                            options:
+                              description: Options of `docker create`, such as `--health-cmd`.
+                              nullable: true
+                              x-kubernetes-preserve-unknown-fields: true
                       snapshot:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
@@ -633,6 +660,23 @@ spec:
                       concurrency:
                         description: Concurrency group, in which one run or job is in progress at a time, or up to `limit`. Specify the group's name, or `{group, limit, cancel-in-progress, queue}`. `limit` is an integer from 1 to 1,000, or an expression that is evaluated when the run or job joins the group. A GitHub workflow file cannot set `limit`.
                         x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          group:
+                            description: Name of the group. Can contain expressions.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          limit:
+                            description: Number of members that can be in progress at the same time.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          cancel-in-progress:
+                            description: If true, a new member stops the member that is in progress.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          queue:
+                            description: With `single`, a new member replaces the waiting member. With `max`, members wait in line.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
                       environment:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
@@ -1806,7 +1850,7 @@ spec:
                       - phase
                     properties:
                       phase:
-                        description: Current phase of the job.
+                        description: Current phase of the job. `Waiting` means that the job is not ready to run, because of its `needs`, its Git source or its concurrency group. `Queued` means that the job is ready, and starts when a slot is free or its retry delay has passed.
                         type: string
                         enum:
                           - Waiting

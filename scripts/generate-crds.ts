@@ -4,6 +4,7 @@ import { kinds } from "#api/crd/kinds.ts";
 import { group } from "#api/labels.ts";
 import type { CelRule } from "#api/schema/kind.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
+import { describeForms } from "#workflows/described-forms.ts";
 
 /**
  * Renders crds/*.yaml, with one CustomResourceDefinition per kind, including the transitions that its statechart
@@ -38,6 +39,7 @@ function render(folder: string, annotations: Readonly<Record<string, string>>): 
   const rules: Readonly<Record<string, CelRule>> = statusRules();
   for (const [kind, entry] of Object.entries(kinds)) {
     const plain = customResourceDefinition(entry, rules[kind]);
+    describeForms(plain);
     if (kind === "WorkflowRun") omitStepSchema(plain);
 
     const crd =

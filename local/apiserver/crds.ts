@@ -4,6 +4,7 @@ import type { CelRule } from "#api/schema/kind.ts";
 import type { CustomResourceDefinition } from "#apiserver/index.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
 import { once } from "#util/once.ts";
+import { describeForms } from "#workflows/described-forms.ts";
 
 /**
  * Builds the definitions in `crds/` from the same sources, because reading the files would take five times as long.
@@ -13,7 +14,9 @@ import { once } from "#util/once.ts";
  */
 export const platformCrds = once((): readonly CustomResourceDefinition[] => {
   const rules: Readonly<Record<string, CelRule>> = statusRules();
-  return Object.entries(kinds).map(
-    ([kind, entry]) => customResourceDefinition(entry, rules[kind]) as unknown as CustomResourceDefinition,
-  );
+  return Object.entries(kinds).map(([kind, entry]) => {
+    const definition = customResourceDefinition(entry, rules[kind]);
+    describeForms(definition);
+    return definition as unknown as CustomResourceDefinition;
+  });
 });

@@ -96,6 +96,10 @@ test("a Stop with a selector fails a gate with its message", async () => {
   await createAction("declined", "action: Stop\n  stop: {nodeFieldSelector: name=a/approve, message: not today}");
   await kubectl("wait wfr/declined --for=condition=Succeeded=False --timeout=20s");
   expect(await kubectl("get wfr declined -o jsonpath={.status.jobs.a.steps[0].message}")).toBe("not today");
+
+  const selected = (selector: string) => kubectl(`get wfr -o name --field-selector metadata.name=declined,${selector}`);
+  expect(await selected("status.phase=Failed")).toBe("workflowrun.kruntimes.io/declined\n");
+  expect(await selected("status.phase=Running")).toBe("");
 });
 
 test("create and wait on a Resume with nothing suspended reports the error immediately", async () => {

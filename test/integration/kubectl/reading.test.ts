@@ -153,6 +153,17 @@ test("describe shows the object and its Events", async () => {
   expect(await kubectl("describe pvc artifacts")).toMatch(/^Name: +artifacts$/m);
 });
 
+test.each([
+  ["kwf.spec.on", "workflow_dispatch"],
+  ["kwf.spec.on.schedule.cron", "Cron expression"],
+  ["kwf.spec.concurrency.queue", "With `single`"],
+  ["kwf.spec.jobs.concurrency.cancel-in-progress", "a new member stops"],
+  ["wfr.spec.jobs.container.image", "Name of the container image"],
+  ["wfr.spec.jobs.services.ports", "Ports of the service"],
+])("explain describes %s, although the field has several forms", async (path, text) => {
+  expect(await kubectl(`explain ${path}`)).toContain(text);
+});
+
 test("explain describes fields of kruntimes kinds and built-in kinds", async () => {
   const workspace = await kubectl("explain run.spec.workspace");
   expect(workspace).toMatch(/^GROUP: +kruntimes.io\nKIND: +Run\nVERSION: +v1alpha1$/m);

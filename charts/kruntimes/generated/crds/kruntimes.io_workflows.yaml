@@ -816,12 +816,38 @@ spec:
                       container:
                         description: Container image, as a string or as `{image, env}`. If the job is isolated on its `runs-on` Runtime, the steps run in this image. Otherwise, the job runs on the Runtime that is named after the image.
                         x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          image:
+                            description: Name of the container image.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          env:
+                            description: Environment variables.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
                       services:
                         description: Services that run for the duration of the job, each as `{image, env, ports, options}`. In an isolated job, they are containers of the job's Pod.
                         type: object
                         maxProperties: 16
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            image:
+                              description: Name of the container image.
+                              nullable: true
+                              x-kubernetes-preserve-unknown-fields: true
+                            env:
+                              description: Environment variables.
+                              nullable: true
+                              x-kubernetes-preserve-unknown-fields: true
+                            ports:
+                              description: Ports of the service, as `PORT` or `HOST:CONTAINER`.
+                              nullable: true
+                              x-kubernetes-preserve-unknown-fields: true
+                            options:
+                              description: Options of `docker create`, such as `--health-cmd`.
+                              nullable: true
+                              x-kubernetes-preserve-unknown-fields: true
                       snapshot:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
@@ -831,6 +857,23 @@ spec:
                       concurrency:
                         description: Concurrency group, in which one run or job is in progress at a time, or up to `limit`. Specify the group's name, or `{group, limit, cancel-in-progress, queue}`. `limit` is an integer from 1 to 1,000, or an expression that is evaluated when the run or job joins the group. A GitHub workflow file cannot set `limit`.
                         x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          group:
+                            description: Name of the group. Can contain expressions.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          limit:
+                            description: Number of members that can be in progress at the same time.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          cancel-in-progress:
+                            description: If true, a new member stops the member that is in progress.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          queue:
+                            description: With `single`, a new member replaces the waiting member. With `max`, members wait in line.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
                       environment:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
@@ -867,6 +910,80 @@ spec:
                 "on":
                   description: Triggers of the Workflow. `schedule` is a list of entries with the keys `cron` (required), `timeZone` (or `timezone`), `inputs`, `concurrencyPolicy` (`Allow`, `Forbid` or `Replace`), `startingDeadlineSeconds`, `suspend`, `successfulJobsHistoryLimit` and `failedJobsHistoryLimit`. `webhook` starts a run for an HTTP request, and has the keys `if` (a condition), `inputs` (expressions over `body` and `headers`), `key` (identifies duplicates) and `duplicateWindow`. `workflow_dispatch` can declare `inputs`, and `workflow_call` can declare `inputs` and `outputs`.
                   x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    schedule:
+                      description: Times at which the Workflow starts a run.
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                      items:
+                        nullable: true
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          cron:
+                            description: Cron expression with five fields, such as `"0 9 * * MON-FRI"`, or a macro such as `"@daily"`.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          timeZone:
+                            description: Time zone of the cron expression, such as `Europe/Berlin`. Defaults to UTC.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          timezone:
+                            description: Alias for `timeZone`, as GitHub spells it.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          startingDeadlineSeconds:
+                            description: Number of seconds after the scheduled time in which a late run can still start.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          concurrencyPolicy:
+                            description: What happens if the entry's previous run is still active. `Allow` starts another run, `Forbid` waits, and `Replace` stops the previous run.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          suspend:
+                            description: If true, the entry starts no runs.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          successfulJobsHistoryLimit:
+                            description: Number of successful runs of the entry to keep.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          failedJobsHistoryLimit:
+                            description: Number of failed runs of the entry to keep.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                          inputs:
+                            description: Inputs of the runs, by name. A value can use `run.scheduled-time` or `run.scheduled-date`.
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                    webhook:
+                      description: Starts a run for each HTTP request that is delivered to the Workflow.
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        if:
+                          description: Condition under which a delivery starts a run. It can read `body` and `headers`.
+                          nullable: true
+                          x-kubernetes-preserve-unknown-fields: true
+                        inputs:
+                          description: Inputs of the run, by name. Expressions can read `body` and `headers`. A missing field selects the input's default.
+                          nullable: true
+                          x-kubernetes-preserve-unknown-fields: true
+                        key:
+                          description: Identifies an event, so that a repeated delivery starts no second run. Without a key or an ID from the sender, each delivery starts a run. Expressions can read `body`, and the `headers` that a token or the signature covers.
+                          nullable: true
+                          x-kubernetes-preserve-unknown-fields: true
+                        duplicateWindow:
+                          description: Minimum time for which duplicates are recognized, from `1m` to `720h`. Defaults to `24h`.
+                          nullable: true
+                          x-kubernetes-preserve-unknown-fields: true
+                    workflow_dispatch:
+                      description: GitHub's way to declare inputs. They are merged with `spec.inputs`.
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                    workflow_call:
+                      description: GitHub's way to declare inputs and outputs. They are merged with `spec.inputs` and `spec.outputs`.
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
                 "true":
                   description: Alias for `on`. YAML 1.1 parsers, including kubectl, read an unquoted `on` key as `true`.
                   x-kubernetes-preserve-unknown-fields: true
@@ -887,6 +1004,23 @@ spec:
                 concurrency:
                   description: Concurrency group, in which one run or job is in progress at a time, or up to `limit`. Specify the group's name, or `{group, limit, cancel-in-progress, queue}`. `limit` is an integer from 1 to 1,000, or an expression that is evaluated when the run or job joins the group. A GitHub workflow file cannot set `limit`.
                   x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    group:
+                      description: Name of the group. Can contain expressions.
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                    limit:
+                      description: Number of members that can be in progress at the same time.
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                    cancel-in-progress:
+                      description: If true, a new member stops the member that is in progress.
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                    queue:
+                      description: With `single`, a new member replaces the waiting member. With `max`, members wait in line.
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
                 timeout:
                   description: Maximum duration of each run, unless the WorkflowRun sets `spec.timeout`.
                   type: string
