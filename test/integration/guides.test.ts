@@ -3,6 +3,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { exitCodeMeanings } from "#cli/exit-codes.ts";
+import { kindLifecycles, lifecycles } from "#machines/index.ts";
 import { root } from "./support/krt.ts";
 
 /** Codes and meanings in the guide's section on exit codes. A command's own section can list the causes of its codes. */
@@ -18,6 +19,14 @@ function exitCodesOf(markdown: string) {
 test("the exit codes in the guides match the command", async () => {
   const all = exitCodeMeanings.map((row) => [...row]);
   expect(exitCodesOf(await readFile(join(root, "docs/reference/krt.md"), "utf8"))).toEqual(all);
+});
+
+test("the README counts the statecharts, and names the kinds whose statecharts the API server enforces", async () => {
+  const readme = (await readFile(join(root, "README.md"), "utf8")).replace(/\s+/g, " ");
+  const [, all, enforced, kinds = ""] =
+    /execute (\d+) statecharts.*? enforces (\d+) of them: (.*?)\./.exec(readme) ?? [];
+  expect([all, enforced].map(Number)).toEqual([lifecycles.length, kindLifecycles.length]);
+  expect(kinds.match(/\b[A-Z]\w+/g)?.sort()).toEqual(kindLifecycles.map(({ kind }) => kind).sort());
 });
 
 test("the guides, kubectl explain and the chart's notes warn about shared workspaces", async () => {
