@@ -81,20 +81,21 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
   const artifactsOf = async (name: string) =>
     (await connection.client.of(workflowRuns).get({ name, namespace })).status?.jobs?.train?.artifacts;
 
-  // Both runs fail in their last step.
-  const first = `forecast-${randomUUID().slice(0, 8)}`;
-  await Promise.allSettled([krt(whole, "--name", first), metaflow("run", "--run-id-file", "first")]);
+  // The first run of each tool fails in its last step.
+  await Promise.allSettled([metaflow("run", "--run-id-file", "first")]);
   const origin = await readFile(join(peer, "first"), "utf8");
 
   for (let round = 0; round < options.repeats; round++) {
-    const name = `${first}-${round}`;
+    // kruntimes continues a run only once.
+    const first = `forecast-${randomUUID().slice(0, 8)}`;
+    await writeFile(join(whole, "report.py"), brokenReport);
+    await Promise.allSettled([krt(whole, "--name", first)]);
+
+    const name = `${first}-fixed`;
     const floor = await afterFix(alone, () => krt(alone));
     const continued = await afterFix(whole, () => krt(whole, "--reuse", first, "--name", name));
     const resumed = await afterFix(peer, () => metaflow("resume", "--origin-run-id", origin));
     if (!jsonEqual(await artifactsOf(name), await artifactsOf(first))) throw new Error("the model was stored again");
-
-    // A run can be continued only once.
-    await connection.client.of(workflowRuns).delete({ name, namespace });
 
     table.add("continue, against the fixed job alone, s", continued, { floor });
     table.add("additional time, s", continued - floor, { budget: "2 s" });

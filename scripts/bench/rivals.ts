@@ -59,8 +59,10 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
 /** Creates databases and bytecode, installs the project's packages, and leaves the failed run that `fix` continues. */
 async function warmUp(engine: Engine, chosen: readonly Work[], sizes: Sizes): Promise<void> {
   await timeCommands(engine, "one", sizes);
-  if (!chosen.includes("edit") && !chosen.includes("fix")) return;
+  if (chosen.includes("edit") || chosen.includes("fix")) await failPlot(engine);
+}
 
+async function failPlot(engine: Engine): Promise<void> {
   await engine.endPlotWith(`raise KeyError("growth")`);
   await rejects(engine.runToFailure, ({ stdout, stderr }: { stdout: string; stderr: string }) =>
     `${stdout}${stderr}`.includes("KeyError: 'growth'"),
@@ -109,7 +111,7 @@ async function timeProject(engine: Engine, command: UserCommand, work: "edit" | 
   deepStrictEqual(actual, expected, `expected ${JSON.stringify(expected)}, but the output is:\n${output}`);
 
   await engine.waitForHistory?.(regions.length + 2);
-  if (work === "fix") await engine.forgetFix?.();
+  if (work === "fix" && engine.continuesOnce) await failPlot(engine);
   return seconds;
 }
 

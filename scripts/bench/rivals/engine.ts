@@ -20,8 +20,8 @@ export interface Engine {
   readonly runToFailure: UserCommand;
   /** Replaces the statement that follows the code of the plot. */
   endPlotWith(statement: string): Promise<void>;
-  /** Lets the next round continue the same failed run again. That time is not measured. */
-  readonly forgetFix?: UserCommand;
+  /** Whether a failed run can be continued only once, so that each fix needs another failed run. */
+  readonly continuesOnce?: boolean;
   /** Waits for the work that a server does after the command has ended. That time is not measured. */
   waitForHistory?(taskCount: number): Promise<void>;
 }

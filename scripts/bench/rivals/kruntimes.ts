@@ -39,6 +39,7 @@ export async function kruntimes(cleanup: AsyncDisposableStack, sizes: Sizes): Pr
   ]);
   const matrix = { ...job(`\${{ matrix.index }}`), strategy: { matrix: { index: range(sizes.parallel) } } };
   const revenue = join(project.directory, "workflow.yaml");
+  let failures = 0;
 
   return {
     commands: {
@@ -55,10 +56,10 @@ export async function kruntimes(cleanup: AsyncDisposableStack, sizes: Sizes): Pr
         matrix: await workflow("matrix", { task: matrix }),
       },
       edit: { workflow: follow(revenue) },
-      fix: { "--reuse": follow(revenue, "--reuse", "failed", "--name", "fixed") },
+      fix: { "--reuse": () => follow(revenue, "--reuse", `failed-${failures}`)() },
     },
-    runToFailure: follow(revenue, "--name", "failed"),
-    forgetFix: krt("workflow", "delete", "fixed"),
+    runToFailure: () => follow(revenue, "--name", `failed-${++failures}`)(),
+    continuesOnce: true,
     endPlotWith: await plotEditor(join(project.directory, "plot.py"), ""),
   };
 }
