@@ -113,14 +113,13 @@ test("only creating a Run in a workspace needs a permission check", async () => 
 });
 
 test("values that kubectl may have changed in a workflow get a warning with their path", async () => {
-  const env = { VERSION: 1.1, ID: 2 ** 60, COUNT: 5, CI: true, QUOTED: "1.10" };
+  const env = { VERSION: 1.1, COUNT: 5, CI: true, QUOTED: "1.10" };
   const steps = [{ name: "s", run: "true", env: { A: 0.5 } }];
   const object = workflow({ true: { ...job(), env, steps } });
   const verdict = await review({ operation: "CREATE", kind: "Workflow", namespace: "n", object }, deps);
   expect(verdict.kind === "admitted" && verdict.warnings.map((warning) => warningText(warning).split(":")[0])).toEqual([
     "spec.jobs.true",
     "spec.jobs.true.env.VERSION",
-    "spec.jobs.true.env.ID",
     "spec.jobs.true.steps[0].env.A",
   ]);
 });

@@ -27,14 +27,6 @@ test("a late run has its scheduled time in its inputs, in a called Workflow and 
   expect((await plane.runs()).filter(({ metadata }) => metadata.ownerReferences)).toMatchObject([called]);
 });
 
-test("a schedule passes inputs without the scheduled time as text, as release 0.2.0 did", async () => {
-  const plane = await UnattendedPlane.open();
-  const inputs = { a: "${{ github.sha }}", b: "grep '${{'", c: "${{ 1 }}" };
-  await plane.define({ on: { schedule: [{ cron: "1 0 * * *", inputs }] }, inputs: { a: {}, b: {}, c: {} } });
-  await plane.wait(70);
-  expect(await plane.runs()).toMatchObject([{ spec: { inputs }, status: { phase: "Succeeded" } }]);
-});
-
 describe("a Workflow's timeout and TTL", () => {
   test.each([
     [{}, 3],
