@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { directDisk } from "#files/direct-disk.ts";
 import { pooledDisk } from "#files/disk.ts";
-import { type RunLayout, runLayout, runParents } from "#files/layout.ts";
+import { type RunLayout, runLayout } from "#files/layout.ts";
 import { hasNoResults, prepareRun, removeRun } from "#files/runs.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { preparedRun, treeOf } from "#test/support/prepared-run.ts";
+import { parentsIn, preparedRun, treeOf } from "#test/support/prepared-run.ts";
 
 let top = "";
 beforeEach(() => {
@@ -39,7 +39,7 @@ test("a Run that touches no files only needs the fast path", async () => {
   const { files, layout, root } = await prepared("quick", { ...directDisk, open: fail });
   expect(hasNoResults(files, layout)).toBe(true);
   await removeRun(files, layout);
-  expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
+  expect(parentsIn(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
 });
 
 test("the script of a step is removed on the fast path", async () => {
@@ -48,7 +48,7 @@ test("the script of a step is removed on the fast path", async () => {
   fs.writeFileSync(`${layout.source}/script`, "true");
   const fail = () => Promise.reject(new Error("the plain way was taken"));
   await removeRun(await openSystemFiles(root, { ...directDisk, open: fail }), layout);
-  expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
+  expect(parentsIn(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
 });
 
 test("preparing again removes all earlier files", async () => {
@@ -64,6 +64,7 @@ const layoutKeys = [
   "runDirectory",
   "attemptDirectory",
   "home",
+  "tmpParent",
   "tmp",
   "artifacts",
   "outputs",
@@ -74,7 +75,7 @@ test.each(layoutKeys)("removes the data that a program wrote to its %s", async (
   fs.writeFileSync(layoutKey === "outputs" ? layout.outputs : `${layout[layoutKey]}/left`, "x".repeat(20_000));
   expect(hasNoResults(files, layout)).toBe(layoutKey !== "outputs" && layoutKey !== "artifacts");
   await removeRun(files, layout);
-  expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
+  expect(parentsIn(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
 });
 
 test.each(layoutKeys)(
@@ -85,14 +86,14 @@ test.each(layoutKeys)(
     const before = treeOf(other.root);
     fs.rmSync(layout[layoutKey], { recursive: true });
     fs.symlinkSync(other.layout[layoutKey], layout[layoutKey]);
-    expect(hasNoResults(files, layout)).toBe(["workingDirectory", "home", "tmp"].includes(layoutKey));
+    expect(hasNoResults(files, layout)).toBe(["workingDirectory", "home", "tmpParent", "tmp"].includes(layoutKey));
     await removeRun(files, layout);
     expect(treeOf(other.root)).toEqual(before);
     expect(fs.existsSync(layout.runDirectory) || fs.existsSync(layout.workingDirectory)).toBe(false);
   },
 );
 
-test.each(["runs", ".kruntimes/runs", ".kruntimes"])(
+test.each(["runs", ".kruntimes/runs", ".kruntimes/tmp", ".kruntimes"])(
   "nothing is created or removed through a link at %s",
   async (path) => {
     const { files, layout, root } = await prepared("quick");

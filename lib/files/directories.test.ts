@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { runLayout, workspaceLayout } from "#files/layout.ts";
+import { runLayout, tmpRoot, workspaceLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
-import { listRuns, prepareRun, readOutputsFile, removeRun } from "#files/runs.ts";
+import { listRuns, prepareRun, readOutputsFile, removePausedRun, removeRun } from "#files/runs.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { prepareWorkspace, removeWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
 
@@ -29,7 +29,8 @@ test("a Run without a workspace has separate directories for its work and the ag
     identity: "/workspace/.kruntimes/runs/u1/2/identity",
     inputs: "/workspace/.kruntimes/runs/u1/2/inputs",
     summary: "/workspace/.kruntimes/runs/u1/2/summary.md",
-    tmp: "/workspace/.kruntimes/runs/u1/2/tmp",
+    tmpParent: "/workspace/.kruntimes/tmp/run-bb82030dbc2bcaba32a9",
+    tmp: "/workspace/.kruntimes/tmp/run-bb82030dbc2bcaba32a9/tmp",
     home: "/workspace/.kruntimes/runs/u1/home",
     staged: "/workspace/.kruntimes/runs/u1/staged",
   });
@@ -42,7 +43,7 @@ test("a Run with a workspace runs in it, and the agent's files are next to it", 
   expect(workspace).toEqual(workspaceLayout(root, "ci-build"));
   expect(workspace?.uidMarker).toBe("/workspace/.kruntimes/persistent/ci-build/workspace-uid");
   for (const path of Object.values(owned))
-    expect(path).toMatch(/^\/workspace\/\.kruntimes\/(persistent\/ci-build|runs\/u1)/);
+    expect(path).toMatch(/^\/workspace\/\.kruntimes\/(persistent\/ci-build|runs\/u1|tmp\/run-)/);
   expect(layout.attemptDirectory).toBe("/workspace/.kruntimes/runs/u1/1");
 });
 
@@ -76,12 +77,23 @@ test("preparing a Run creates its directories and an empty outputs file, and sta
   expect(await files.list(layout.artifacts, 10)).toEqual([]);
 });
 
-test("the next attempt starts with an empty working directory", async () => {
+test.each(["workingDirectory", "tmp"] as const)("the next attempt starts with an empty %s", async (directory) => {
   const files = make();
-  await prepareRun(files, runLayout(root, { runUid: "u1", attempt: 1 }));
-  await files.writeFile("/workspace/runs/u1/left", bytes("x"));
-  await prepareRun(files, runLayout(root, { runUid: "u1", attempt: 2 }));
-  expect(await files.list("/workspace/runs/u1", 10)).toEqual([]);
+  const first = runLayout(root, { runUid: "u1", attempt: 1 });
+  const second = runLayout(root, { runUid: "u1", attempt: 2 });
+  await prepareRun(files, first);
+  await files.writeFile(`${first[directory]}/left`, bytes("x"));
+  await prepareRun(files, second);
+  expect(await files.list(second[directory], 10)).toEqual([]);
+});
+
+test("a paused session leaves no files", async () => {
+  const files = make();
+  const session = { runUid: "u1", attempt: 2 };
+  await prepareRun(files, runLayout(root, session));
+  await removePausedRun(files, runLayout(root, session), session);
+  expect(await runsIn(files)).toEqual([]);
+  expect(await files.list(tmpRoot(root), 10)).toEqual([]);
 });
 
 test("removing a Run removes all its files and no others", async () => {
@@ -91,6 +103,7 @@ test("removing a Run removes all its files and no others", async () => {
   await removeRun(files, runLayout(root, { runUid: "u1", attempt: 1 }));
   expect(await runsIn(files)).toEqual(["u2"]);
   expect(await files.stat("/workspace/.kruntimes/runs/u1")).toBeUndefined();
+  expect(await files.list(tmpRoot(root), 10)).toHaveLength(1);
   expect(await files.stat("/workspace/runs/u2")).toMatchObject({ kind: "Directory" });
 });
 

@@ -67,6 +67,8 @@ export interface RunLayout {
   readonly cache: string;
   /** KRUNTIME_IDENTITY_DIR. */
   readonly identity: string;
+  /** Contains `tmp`. It is outside `runDirectory`, whose path is too long for sockets. */
+  readonly tmpParent: string;
   /** TMPDIR, unless the Run shares the workspace's. */
   readonly tmp: string;
   /** HOME. */
@@ -89,14 +91,19 @@ export interface RunIdentity {
 }
 
 /**
+ * Holds the temporary directories of workspaces and Runs. Their names are hashes, because the path of a Unix socket has
+ * at most 107 bytes, and Chromium adds 46 bytes to TMPDIR.
+ */
+export const tmpRoot = (root: string): string => `${root}/${reservedDirectory}/tmp`;
+
+/**
  * Returns the layout of the workspace directory `persistent/<name>`. With the root `/workspace`, the path equals
  * status.path.
  */
 export function workspaceLayout(root: string, name: string): WorkspaceLayout {
   const directory = `${root}/persistent/${component(name)}`;
   const reserved = `${root}/${reservedDirectory}/persistent/${component(name)}`;
-  // The name can be too long for the path of a Unix socket.
-  const tmp = `${root}/${reservedDirectory}/tmp/${sha256(name).slice(0, 24)}`;
+  const tmp = `${tmpRoot(root)}/${sha256(name).slice(0, 24)}`;
   return {
     directory,
     reserved,
@@ -117,7 +124,7 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
 
 /** The parents of the directories of workspaces. */
 export function workspaceParents(root: string): readonly string[] {
-  return [`${root}/persistent`, `${root}/${reservedDirectory}/persistent`, `${root}/${reservedDirectory}/tmp`];
+  return [`${root}/persistent`, `${root}/${reservedDirectory}/persistent`, tmpRoot(root)];
 }
 
 /** Returns all paths for one attempt of a Run. */
@@ -128,6 +135,7 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
   const workspace = run.workspace === undefined ? undefined : workspaceLayout(root, run.workspace);
   const runDirectory = `${root}/${reservedDirectory}/runs/${component(run.runUid)}`;
   const attemptDirectory = `${runDirectory}/${run.attempt}`;
+  const tmpParent = `${tmpRoot(root)}/run-${sha256(run.runUid).slice(0, 20)}`;
   return {
     root,
     ...(workspace && { workspace }),
@@ -142,7 +150,8 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
     inputs: `${attemptDirectory}/inputs`,
     cache: `${attemptDirectory}/cache`,
     identity: `${attemptDirectory}/identity`,
-    tmp: `${attemptDirectory}/tmp`,
+    tmpParent,
+    tmp: `${tmpParent}/tmp`,
     home: workspace?.home ?? `${runDirectory}/home`,
     staged: workspace?.staged ?? `${runDirectory}/staged`,
   };

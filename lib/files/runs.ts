@@ -15,10 +15,12 @@ const resultsOf = (layout: RunLayout): Record<string, Skeleton> => ({
 
 /** Returns the structure of a Run's directory as {@link prepareRun} creates it. */
 function skeletonOf(layout: RunLayout): Skeleton {
-  const attempt = { mode: 0o755, entries: { ...resultsOf(layout), [baseName(layout.tmp)]: emptyDirectory } };
+  const attempt = { mode: 0o755, entries: resultsOf(layout) };
   const home = layout.workspace === undefined && { [baseName(layout.home)]: emptyDirectory };
   return { mode: 0o755, entries: { ...home, [baseName(layout.attemptDirectory)]: attempt } };
 }
+
+const tmpSkeletonOf = ({ tmp }: RunLayout): Skeleton => ({ mode: 0o755, entries: { [baseName(tmp)]: emptyDirectory } });
 
 /**
  * Creates the directories that every program receives, and an empty outputs file. The directories for source and inputs
@@ -31,6 +33,15 @@ export async function prepareRun(files: Files, layout: RunLayout): Promise<void>
     await files.makeDirectory(layout.workingDirectory);
   }
 
+  await prepareRunDirectory(files, layout);
+  // The name of this directory does not reveal its Run, so it must exist only while `listRuns` finds the Run.
+  if (!files.skeletons?.make(layout.tmpParent, tmpSkeletonOf(layout))) {
+    await files.remove(layout.tmpParent);
+    await files.makeDirectory(layout.tmp);
+  }
+}
+
+async function prepareRunDirectory(files: Files, layout: RunLayout): Promise<void> {
   if (files.skeletons?.make(layout.runDirectory, skeletonOf(layout))) {
     if (layout.workspace !== undefined) await files.makeDirectory(layout.home);
     return;
@@ -40,7 +51,6 @@ export async function prepareRun(files: Files, layout: RunLayout): Promise<void>
   await files.remove(layout.attemptDirectory);
   await files.makeDirectory(layout.attemptDirectory);
   await Promise.all([
-    files.makeDirectory(layout.tmp),
     files.makeDirectory(layout.artifacts, 0o750),
     files.makeDirectory(layout.home),
     files.createFile(layout.outputs, 0o644).then((file) => file.close()),
@@ -55,6 +65,8 @@ export async function removeRun(files: Files, layout: RunLayout): Promise<void> 
   if (layout.workspace === undefined && !files.skeletons?.remove(layout.workingDirectory, emptyDirectory)) {
     await files.remove(layout.workingDirectory);
   }
+
+  if (!files.skeletons?.remove(layout.tmpParent, tmpSkeletonOf(layout))) await files.remove(layout.tmpParent);
 
   files.skeletons?.remove(layout.source, inlineSource);
   if (!files.skeletons?.remove(layout.runDirectory, skeletonOf(layout))) await files.remove(layout.runDirectory);
@@ -71,7 +83,8 @@ export async function removePausedRun(
 ): Promise<void> {
   const trashLayout = runLayout(files.root, { runUid: `${runUid}-paused-${attempt}`, attempt });
   await files.makeDirectory(runParents(files.root)[0]);
-  for (const directory of ["workingDirectory", "runDirectory"] as const) {
+  // In this order, `listRuns` finds both names of `tmpParent` after a crash.
+  for (const directory of ["workingDirectory", "tmpParent", "runDirectory"] as const) {
     if ((await files.stat(layout[directory])) !== undefined)
       await files.rename(layout[directory], trashLayout[directory]);
   }

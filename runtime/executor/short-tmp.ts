@@ -1,12 +1,9 @@
 /**
- * Keeps TMPDIR short enough for Unix sockets, whose paths are limited to 107 bytes. Python's multiprocessing adds 32
- * bytes to it. On Kubernetes, TMPDIR is always short enough. On a local cluster, a link in /tmp replaces the path of
- * the Pod's volume.
+ * Keeps TMPDIR short enough for Unix sockets, whose paths are limited to 107 bytes. On Kubernetes, it is always short
+ * enough. On a local cluster, a link in /tmp replaces the path of the Pod's volume.
  */
 import { posix } from "node:path";
 import { rebase } from "#util/paths.ts";
-
-const maxBytes = 107 - 32;
 
 export interface Links {
   /** Creates a link with an unused name, and returns its path. */
@@ -19,11 +16,10 @@ export interface Links {
   forWorkspace(target: string, namespace: string): string;
 }
 
-const runSuffix = /(?<=\/runs)\/[^/]+\/\d+\/tmp$/;
-const workspaceSuffix = /(?<=\/\.kruntimes\/tmp)\/[0-9a-f]+\/tmp$/;
+const suffix = /(?<=\/\.kruntimes\/tmp)\/(?<run>run-)?[0-9a-f]+\/tmp$/;
 
 /** Returns the directory that `/tmp/krt-NAME` stands for. */
-const linkTarget = (tmp: string): string => tmp.replace(runSuffix, "").replace(workspaceSuffix, "");
+const linkTarget = (tmp: string): string => tmp.replace(suffix, "");
 
 /**
  * Returns a function that returns a short path for the same directory, or the original path if it cannot create a link.
@@ -45,12 +41,12 @@ export function tmpShortener(links: Links): (tmp: string, namespace?: string) =>
 
   return (tmp, namespace = "") => {
     try {
-      const isShared = workspaceSuffix.test(tmp);
-      if (!isShared && (Buffer.byteLength(tmp) <= maxBytes || !runSuffix.test(tmp))) return tmp;
+      const found = suffix.exec(tmp);
+      if (found === null) return tmp;
 
-      const target = linkTarget(tmp);
-      const short = `${linkTo(target)}/${posix.relative(target, tmp)}`;
-      return isShared ? `${links.forWorkspace(posix.dirname(short), namespace)}/tmp` : short;
+      const short = linkTo(linkTarget(tmp)) + found[0];
+      // A Run's files never move to another Pod, so a link for each Run would only fill /tmp.
+      return found.groups?.run ? short : `${links.forWorkspace(posix.dirname(short), namespace)}/tmp`;
     } catch {
       return tmp;
     }

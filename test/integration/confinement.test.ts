@@ -57,6 +57,14 @@ describe.runIf(landlockAbi >= landlockAbis.files)("with confinement", () => {
     expect((await server.finished("plain")).status?.phase).toBe("Succeeded");
   });
 
+  test("a task can create Chromium's socket in its TMPDIR, and can replace that directory", async () => {
+    const bind = "import socket, sys; socket.socket(socket.AF_UNIX).bind(sys.argv[1])";
+    const script = `set -e; rm -r "$TMPDIR"; profile=$TMPDIR/.org.chromium.Chromium.abcdef; mkdir -p "$profile"
+      python3 -c '${bind}' "$profile/SingletonSocket"`;
+    await server.create(runs, bashRun("socket", script));
+    expect((await server.finished("socket")).status).toMatchObject({ phase: "Succeeded" });
+  });
+
   test("a task is confined, unless it has an isolated Pod", async () => {
     await server.create(runs, bashRun("shared", `${isDenied} && ! mkdir ../other`));
     await server.create(runs, bashRun("dedicated", "mkdir ../other", { isolation: "Pod" }));

@@ -240,6 +240,6 @@ test("the SDK rejects an item that JSON would change", async () => {
 test("a session's TMPDIR has space for a socket, and file operations accept its path", async () => {
   await using session = await sdk.openSession({ runtime: "bash" });
   const { stdout } = await session.exec('printf hello > "$TMPDIR/file"; printf %s "$TMPDIR"');
-  expect(stdout.length).toBeLessThanOrEqual(75);
+  expect(stdout.length).toBeLessThanOrEqual(61);
   expect(String(await session.readFile(`${stdout}/file`))).toBe("hello");
 });

@@ -1,7 +1,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { directDisk } from "#files/direct-disk.ts";
-import { runLayout, runParents } from "#files/layout.ts";
+import { runLayout, runParents, tmpRoot } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 
@@ -11,9 +11,11 @@ export const treeOf = (root: string) =>
     .sort()
     .map((path) => `${path} ${fs.lstatSync(join(root, path)).mode.toString(8)}`);
 
+export const parentsIn = (root: string) => [...runParents(root), tmpRoot(root)];
+
 /** Creates the directories of a Run on a real disk. */
 export async function preparedRun(root: string, disk = directDisk, workspace?: string) {
-  for (const parent of runParents(root)) fs.mkdirSync(parent, { recursive: true });
+  for (const parent of parentsIn(root)) fs.mkdirSync(parent, { recursive: true });
   const files = await openSystemFiles(root, disk);
   const layout = runLayout(root, { runUid: "u", attempt: 2, ...(workspace && { workspace }) });
   await prepareRun(files, layout);

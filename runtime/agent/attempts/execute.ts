@@ -42,6 +42,7 @@ export function executeRequest(
   const ownPaths = [
     layout.workingDirectory,
     layout.runDirectory,
+    layout.tmpParent,
     ...(layout.workspace ? [layout.workspace.reserved] : []),
   ];
   if (layout.workspace !== undefined && sharesIn(run) !== undefined) ownPaths.push(layout.workspace.tmp);
