@@ -1,4 +1,5 @@
-import { completionsOf, controllingBatch, linesOf } from "../batches/children.ts";
+import { completionsOf, controllingBatch, itemPlaceholder, linesOf } from "../batches/children.ts";
+import { itemInCode } from "../batches/item-in-code.ts";
 import { isJson } from "../batches/item-text.ts";
 import { maxInlineItemsBytes, maxItemBytes } from "../batches/limits.ts";
 import type { Batch } from "../kinds/batch.ts";
@@ -23,7 +24,14 @@ export const inBatch = (error: FieldError): FieldError => ({
 export const batchRules: readonly Rule<Batch>[] = [
   ({ spec }) => checkDuration("spec.itemTimeout", spec.itemTimeout),
   inlineItems,
+  commandCode,
 ];
+
+/** With a source, `args` is not a command. */
+function commandCode({ spec: { source, args = [] } }: Batch): FieldError[] {
+  const problem = itemInCode(args, (code) => (code.includes(itemPlaceholder) ? itemPlaceholder : undefined));
+  return source === undefined && problem !== undefined ? [invalid("spec.args", problem.message, problem.advice)] : [];
+}
 
 function inlineItems({ spec }: Batch): FieldError[] {
   const { inline, format } = spec.items ?? {};

@@ -1,5 +1,6 @@
 /** Translates the placeholders of `krt map` into the arguments of a Batch, which has only `{}`. */
 import { itemPlaceholder } from "#api/batches/children.ts";
+import { itemInCode } from "#api/batches/item-in-code.ts";
 import { batchWork } from "#api/kinds/batch.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { shellQuote } from "#util/shell-quote.ts";
@@ -48,28 +49,6 @@ const expansions: Readonly<Record<string, Expansion>> = {
 const gnuPlaceholder =
   /(?<!\$)(?:\{(?:(?:-?\d+)?\+?(?:\/\/?|\/?\.{1,3})|##?|%|\d*=.*?=)\}|(?<![\])]|\\\w)\{-?[1-9]\d*\})/g;
 
-/** Programs that take code as an argument, and the option that precedes the code. */
-const interpreters: readonly (readonly [program: RegExp, option: RegExp])[] = [
-  [/(^|\/)((ba|da|a|k|z|fi)?sh|python[\d.]*)$/, /^-[a-zA-Z]*c[a-z]*$/],
-  [/(^|\/)(node|perl|ruby)$/, /^(-[a-z]*[eE]|-p|--eval|--print)$/],
-];
-
-/** Returns the interpreter that the command starts, even through a program such as `env` or `timeout`, and its code. */
-function inlineCode(args: readonly string[]): { readonly command: string; readonly code: string } | undefined {
-  for (const [at, name] of args.entries()) {
-    const [, option] = interpreters.find(([program]) => program.test(name)) ?? [];
-    if (option === undefined) continue;
-
-    const rest = args.slice(at + 1);
-    // `-o pipefail` is an option with a value.
-    const codeAt = rest.findIndex((arg, index) => !/^[-+]/.test(arg) && !/^[-+][a-z]*o$/.test(rest[index - 1] ?? ""));
-    const flag = rest.slice(0, Math.max(0, codeAt)).findLast((arg) => option.test(arg));
-    if (flag !== undefined) return { command: `${name} ${flag}`, code: rest[codeAt] ?? "" };
-  }
-
-  return undefined;
-}
-
 /** Splits an argument. Literal strings are at the even positions, and placeholders at the odd positions. */
 function partsOf(arg: string, { replace = itemPlaceholder, expand }: PlaceholderFlags): string[] {
   const literal = replace.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
@@ -89,16 +68,12 @@ export function placeholderWarning(args: readonly string[], flags: PlaceholderFl
   return `the program receives ${[...unexpanded].join(" and ")} unchanged. To expand the placeholders of GNU parallel, use --expand. To hide this warning, use --no-expand.`;
 }
 
+/** The API server checks only `{}`, and cannot see the placeholders that are translated here. */
 function rejectItemInCode(args: readonly string[], flags: PlaceholderFlags): void {
-  const { replace = itemPlaceholder, file } = flags;
-  const { command, code = "" } = (file === undefined && inlineCode(args)) || {};
-  const inCode = partsOf(code, flags).find((part, position) => isPlaceholder(part, position) && part !== "{#}");
-  // `sh -c {}` runs a list of commands on purpose.
-  if (inCode === undefined || code === replace) return;
-
-  throw new CliError(`${inCode} is inside the code of ${command}, so special characters in an item would run as code`, {
-    advice: `Pass the item as an argument, as in: sh -c 'echo "$1"' sh ${inCode}. If the code needs a literal ${inCode}, choose another placeholder with -I.`,
-  });
+  const problem = itemInCode(args, (code) =>
+    partsOf(code, flags).find((part, position) => isPlaceholder(part, position) && part !== "{#}"),
+  );
+  if (problem !== undefined) throw new CliError(problem.message, { advice: problem.advice });
 }
 
 /** Quotes a string for the shell, and separates the braces of `{}` so that the agent does not replace them. */
@@ -114,7 +89,7 @@ export function batchArgs(args: readonly string[], flags: PlaceholderFlags): str
   const { replace = itemPlaceholder, file } = flags;
   if (replace === "") throw new CliError("--replace cannot be empty", { advice: "Use a string such as @@." });
 
-  rejectItemInCode(args, flags);
+  if (file === undefined) rejectItemInCode(args, flags);
 
   const words = args.map((arg) => partsOf(arg, flags));
   const used = new Set(words.flatMap((parts) => parts.filter(isPlaceholder)).map(expansionOf));

@@ -64,6 +64,11 @@ test.each([
   expect(last?.outputs).toEqual({ text });
 });
 
+test("{} in the script of a job is not replaced with the item", async () => {
+  const { last } = await run("braces", jobsOf("echo a > items", "sh -c 'printf %s {}'", printed));
+  expect(last?.outputs).toEqual({ text: "{}" });
+});
+
 test("each file of a directory artifact is an item, and the combined files can be downloaded", async () => {
   const list = "mkdir -p items/é; echo one > items/a; echo two > items/é/b; touch items/empty";
   const jobs = jobsOf(list, 'tr a-z A-Z < "$1" > "$1.up"; echo same > same', "cd files; cat a.up é/b.up empty.up same");
