@@ -138,8 +138,11 @@ export interface Environment {
   readonly random: Random;
   /** Aborted by the first Ctrl-C, by SIGTERM or SIGHUP, or when the output stream is closed. */
   readonly interrupted: AbortSignal;
-  /** Calls the listener on the second Ctrl-C, which otherwise exits the process immediately. */
-  onSecondInterrupt(listener: () => void): Cancel;
+  /**
+   * Calls the listener on the second Ctrl-C, which otherwise exits the process immediately. With `suspendsGracePeriod`,
+   * the time that a command has to exit starts only when the listener is removed.
+   */
+  onSecondInterrupt(listener: () => void, options?: { readonly suspendsGracePeriod?: boolean }): Cancel;
   /**
    * Prompts the user on the terminal, and resolves with the line that they type.
    * @returns undefined if there is no terminal, the input ends, or the signal is aborted

@@ -11,7 +11,12 @@ import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { pauseSession, resumeRun } from "#sdk/sessions/pausing.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { Environment } from "../environment.ts";
+import { CliError } from "../errors.ts";
+import { exitCodes } from "../exit-codes.ts";
 import { awaitSaves } from "./await-saves.ts";
+
+const responseTimeoutMs = 10_000;
+const saveTimeoutMs = 300_000;
 
 /** How long a new cluster waits for its sessions. A session that takes longer continues to resume in the background. */
 const resumeTimeoutMs = 30_000;
@@ -34,29 +39,55 @@ const setMark = ({ metadata }: Run, client: Client, value: "true" | null) =>
     client.of(runs).patch(metadata, { metadata: { annotations: { [annotations.resumeOnStart]: value } } }),
   );
 
-/** Runs `work` with a signal that is aborted after a time, or together with `outer`. */
-export async function withinTime<T>(
+/** Runs `work` with a signal that is aborted after a time, or by an interrupt. */
+async function withinTime<T>(
   ms: number,
-  { clock }: Environment,
-  outer: AbortSignal | undefined,
+  { clock, interrupted }: Environment,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const timeout = new AbortController();
   const cancel = clock.after(ms, () => timeout.abort(new Error(`there was no result within ${ms / 1000}s`)));
   try {
-    return await work(AbortSignal.any([timeout.signal, ...(outer ? [outer] : [])]));
+    return await work(AbortSignal.any([timeout.signal, interrupted]));
   } finally {
     cancel();
   }
 }
 
-export async function openSessions(client: Client, signal: AbortSignal): Promise<Run[]> {
+/**
+ * Saves the files that stopping the cluster would lose.
+ *
+ * @param howToForce completes the sentence "To discard the files of all open sessions, ..."
+ * @throws CliError if the cluster must keep running, after the other sessions have been resumed
+ */
+export async function keepFiles(client: Client, env: Environment, howToForce: string): Promise<void> {
+  const failures = await trySaving(client, env).catch((error: unknown) => [errorMessage(error)]);
+  env.interrupted.throwIfAborted();
+  if (failures.length === 0) return;
+
+  throw new CliError("the cluster is still running, because its files could not be saved:", {
+    details: failures,
+    advice: `Fix the problem or close the sessions, and run \`${env.invokedAs} local down\`. To discard the files of all open sessions, ${howToForce}.`,
+    exitCode: exitCodes.failed,
+  });
+}
+
+async function trySaving(client: Client, env: Environment): Promise<string[]> {
+  const sessions = await withinTime(responseTimeoutMs, env, (signal) => openSessions(client, signal));
+  if (sessions.length > 0) env.err.write("Saving the files of open sessions\n");
+
+  const failures = await withinTime(saveTimeoutMs, env, (signal) => saveFiles(sessions, client, env, signal));
+  if (failures.length > 0 && !env.interrupted.aborted) await resumeSessions(client, env);
+  return failures;
+}
+
+async function openSessions(client: Client, signal: AbortSignal): Promise<Run[]> {
   const { items } = await client.of(runs).list({ fieldSelector: "status.phase=Ready", signal });
   return items.filter(hasOwnFiles);
 }
 
 /** Pauses the sessions, and waits for other saves. Returns one line for each session or workspace that is not saved. */
-export async function saveFiles(
+async function saveFiles(
   sessions: readonly Run[],
   client: Client,
   env: Environment,
@@ -100,7 +131,5 @@ export async function resumeSessions(client: Client, env: Environment): Promise<
 
   const { items } = await client.of(runs).list({ fieldSelector: unfinished });
   const marked = items.filter(({ metadata }) => metadata.annotations?.[annotations.resumeOnStart] !== undefined);
-  await withinTime(resumeTimeoutMs, env, env.interrupted, (signal) =>
-    Promise.all(marked.map((run) => resume(run, signal))),
-  );
+  await withinTime(resumeTimeoutMs, env, (signal) => Promise.all(marked.map((run) => resume(run, signal))));
 }

@@ -1,4 +1,7 @@
+import { writePrivate } from "#local/state/files.ts";
+import { stateLayout } from "#local/state/layout.ts";
 import { sleep } from "#system/ports.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -11,7 +14,7 @@ const pollIntervalMs = 50;
 
 /**
  * Stops the cluster in a state directory, and resolves when its process has exited. Returns false if no cluster is
- * running.
+ * running. It does not save the files of sessions.
  *
  * @throws CliError if the cluster's process ID is unknown
  */
@@ -27,6 +30,8 @@ export async function stopLocal(directory: string, { clock, machine }: Environme
     });
   }
 
+  // On a full disk, the cluster may stay up to protect its sessions, and SIGKILL then stops it.
+  tryOrUndefined(() => writePrivate(stateLayout(directory).skipSaves, ""));
   for (const name of ["SIGTERM", "SIGKILL"] as const) {
     machine.signal(pid, name);
     const deadline = clock.monotonic() + shutdownTimeoutMs;

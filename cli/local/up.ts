@@ -1,16 +1,17 @@
 import type { Client } from "#kube/resource.ts";
 import type { RunningCluster } from "#local/state/endpoint.ts";
+import { readText, removeFile } from "#local/state/files.ts";
+import { stateLayout } from "#local/state/layout.ts";
 import { sleep } from "#system/ports.ts";
 import { untilAborted } from "#util/aborted.ts";
-import { wasAbortedBy } from "../aborted.ts";
 import { inCluster } from "../cluster/context.ts";
 import { type AddCommand, duration, withExamples } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
-import { CliError } from "../errors.ts";
+import { CliError, errorLines } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { exportLine } from "../output/export-line.ts";
 import { clusterOn } from "./directory-error.ts";
-import { openSessions, resumeSessions, saveFiles, withinTime } from "./keep-sessions.ts";
+import { keepFiles, resumeSessions } from "./keep-sessions.ts";
 import { parseRuntimes, provideRuntimes } from "./runtimes.ts";
 import { startLocal } from "./start.ts";
 import { kubeconfigOf, logOf, stateDirectory } from "./state-directory.ts";
@@ -32,9 +33,6 @@ const startTimeoutMs = 60_000;
 
 /** How often to check, in milliseconds. */
 const pollIntervalMs = 50;
-
-/** After Ctrl-C, the process has 30 seconds to exit, and it must still stop its Pods. */
-const saveTimeoutMs = 20_000;
 
 /** The number of log lines to show when the cluster fails. */
 const logTail = 20;
@@ -77,36 +75,44 @@ async function foreground(
   env: Environment,
 ): Promise<ExitCode> {
   const path = await env.machine.makeDirectory(directory);
-  await findRunningCluster(path, env);
+  const { skipSaves } = stateLayout(path);
+  if ((await findRunningCluster(path, env)) === undefined) removeFile(skipSaves);
+
   const log = await env.openLogFile(logOf(path), verbose === true);
   try {
     const cluster = await startLocal(path, "sqlite", env, log.logger, {
       ...(archiveRetention && { retentionSeconds: archiveRetention / 1000 }),
       ...(clusterRetention && { clusterRetentionSeconds: clusterRetention / 1000 }),
     });
+    const forced = new AbortController();
+    const unsubscribe = env.onSecondInterrupt(() => forced.abort(), { suspendsGracePeriod: true });
     try {
       await provideRuntimes(runtimes, { ...env, client: cluster.client }, env.interrupted);
       await resumeSessions(cluster.client, env);
       if (!env.interrupted.aborted) env.out.write(readyText(cluster.kubeconfig));
 
       await untilAborted(env.interrupted);
-      // `local down` and `local reset` send SIGTERM, and have already decided what happens to the sessions.
-      if (!wasAbortedBy(env.interrupted, "SIGTERM")) await saveBeforeExit(cluster.client, env);
+      // `local down` and `local reset` have already decided what happens to the sessions.
+      if (readText(skipSaves) === undefined) await saveOrStayUp(cluster.client, { ...env, interrupted: forced.signal });
     } finally {
+      unsubscribe();
       await cluster.stop();
     }
 
-    return exitCodes.succeeded;
+    return forced.signal.aborted && readText(skipSaves) === undefined ? exitCodes.interrupted : exitCodes.succeeded;
   } finally {
     log.close();
   }
 }
 
-async function saveBeforeExit(client: Client, env: Environment): Promise<void> {
-  const failures = await withinTime(saveTimeoutMs, env, undefined, async (signal) =>
-    saveFiles(await openSessions(client, signal), client, env, signal),
-  );
-  for (const failure of failures) env.err.write(`Warning: could not save the files of ${failure}\n`);
+/** Resolves when the files have been saved, or when `env` is interrupted. */
+async function saveOrStayUp(client: Client, env: Environment): Promise<void> {
+  try {
+    await keepFiles(client, env, "press Ctrl-C again");
+  } catch (error) {
+    if (error instanceof CliError) env.err.write(`${errorLines(error).join("\n")}\n`);
+    await untilAborted(env.interrupted);
+  }
 }
 
 const readyText = (kubeconfig: string) =>

@@ -40,7 +40,7 @@ export function systemEnvironment(interrupts: Interrupts): Environment {
     clock: systemClock,
     random: systemRandom,
     interrupted: interrupts.signal,
-    onSecondInterrupt: (listener) => interrupts.onSecond(listener),
+    onSecondInterrupt: interrupts.onSecond,
     ask,
     variables: process.env,
     platform: process.platform,

@@ -32,3 +32,11 @@ test("Ctrl-C counts again after the time for an echo", async () => {
     interrupts.signal.onabort = () => setInterval(press, 2 * duplicateSignalMs);`);
   expect(output).toBe("second press\n");
 });
+
+test("a command that suspends the grace period ends only after it has stopped listening", async () => {
+  // Timers fire in the order of their deadlines, so a grace period that had started would end the program first.
+  const output = outputOf(`interrupts.setGracePeriod(1);
+    const cancel = interrupts.onSecond(() => {}, { suspendsGracePeriod: true });
+    interrupts.signal.onabort = () => setTimeout(() => { console.log("still running"); cancel(); }, 50);`);
+  await expect(output).rejects.toMatchObject({ code: 130, stdout: "still running\n" });
+});

@@ -1,4 +1,4 @@
-import type { Cancel } from "#system/ports.ts";
+import type { Environment } from "../environment.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { defaultGracePeriodMs } from "../grace-periods.ts";
 import { exitAfterInterrupt } from "./exit.ts";
@@ -22,7 +22,7 @@ export interface Interrupts {
   /**
    * Calls the listener at the second signal, which otherwise ends the process at once. The third signal always does.
    */
-  onSecond(listener: () => void): Cancel;
+  onSecond: Environment["onSecondInterrupt"];
   /** Sets how long the command may continue after a signal. */
   setGracePeriod(ms: number): void;
   /**
@@ -39,6 +39,7 @@ export function watchInterrupts(): Interrupts {
   const interrupted = new AbortController();
   let onSecond: (() => void) | undefined;
   let gracePeriodMs = defaultGracePeriodMs;
+  let isGracePeriodSuspended = false;
   let reads = 0;
   let count = 0;
   /** The signals that can still have an echo. */
@@ -60,20 +61,21 @@ export function watchInterrupts(): Interrupts {
     return true;
   };
 
-  const onSignal = (name: NodeJS.Signals) => {
-    // The command asks what to do, and the user then decides how long to wait.
-    const isDialog = name === "SIGINT" && onSecond !== undefined && canAsk();
-    if (!interrupt(name) || isDialog) return;
-
+  const startGracePeriod = (reason: string) =>
     setTimeout(() => {
       if (gracePeriodMs > defaultGracePeriodMs) {
         process.stderr.write(
-          `krt: stopped waiting ${gracePeriodMs / 1000}s after ${name}; the cleanup may be incomplete\n`,
+          `krt: stopped waiting ${gracePeriodMs / 1000}s after ${reason}; the cleanup may be incomplete\n`,
         );
       }
 
       exit();
     }, gracePeriodMs);
+
+  const onSignal = (name: NodeJS.Signals) => {
+    // The command asks what to do, and the user then decides how long to wait.
+    const isDialog = name === "SIGINT" && onSecond !== undefined && canAsk();
+    if (interrupt(name) && !isDialog && !isGracePeriodSuspended) startGracePeriod(name);
   };
 
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(name, onSignal);
@@ -89,10 +91,15 @@ export function watchInterrupts(): Interrupts {
 
   return {
     signal: interrupted.signal,
-    onSecond(listener) {
+    onSecond(listener, { suspendsGracePeriod = false } = {}) {
       onSecond = listener;
+      isGracePeriodSuspended = suspendsGracePeriod;
       return () => {
-        if (onSecond === listener) onSecond = undefined;
+        if (onSecond !== listener) return;
+        if (suspendsGracePeriod && count > 0) startGracePeriod(interrupted.signal.reason.message);
+
+        onSecond = undefined;
+        isGracePeriodSuspended = false;
       };
     },
     setGracePeriod(ms) {

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { unlessErrno } from "#util/fallback.ts";
 
 /** Small files of a state directory; readable by their owner only. */
@@ -7,6 +7,9 @@ import { unlessErrno } from "#util/fallback.ts";
 export function readText(file: string): string | undefined {
   return unlessErrno(["ENOENT"], () => readFileSync(file, "utf8"));
 }
+
+/** Removes a file if it exists. */
+export const removeFile = (file: string): void => rmSync(file, { force: true });
 
 /** Replaces a file atomically, so that readers see either the old or the new contents. */
 export function writePrivate(file: string, text: string): void {

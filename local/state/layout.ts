@@ -15,6 +15,8 @@ export interface StateLayout {
   readonly reserve: string;
   /** Where the process that runs the cluster serves it. */
   readonly endpoint: string;
+  /** If this file exists, a signal stops the cluster without saving its sessions. */
+  readonly skipSaves: string;
 }
 
 export function stateLayout(directory: string): StateLayout {
@@ -27,5 +29,6 @@ export function stateLayout(directory: string): StateLayout {
     archive: `${directory}/archive.sqlite`,
     reserve: `${directory}/reserve`,
     endpoint: `${directory}/endpoint.json`,
+    skipSaves: `${directory}/skip-saves`,
   };
 }

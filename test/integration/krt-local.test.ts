@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { systemConnect } from "#cli/system/connect.ts";
 import { pods } from "#kube/builtin.ts";
-import { processesBelow } from "./support/krt.ts";
+import { Krt, processesBelow } from "./support/krt.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 import { until } from "./support/until.ts";
 
@@ -128,6 +128,53 @@ test("if a session cannot be saved, down leaves the cluster running unless it is
   expect((await local("down", "--force")).code).toBe(0);
   expect(await processesBelow(directory)).toEqual([]);
   expect((await local("up", "-d")).code).toBe(0);
+});
+
+/** Replaces the cluster with a foreground cluster, and runs a command in a new session. */
+async function foregroundWithSession(script: string): Promise<{ up: Krt; session: string }> {
+  expect((await local("down", "--force")).code).toBe(0);
+  const up = await Krt.start(["local", "up", "--state-dir", directory]);
+  onTestFinished(async () => {
+    up.child.kill("SIGKILL");
+    await up.cleanUp();
+    await local("up", "-d");
+  });
+  await up.until("The cluster is ready");
+  const session = (await inProcess("session", "start", "--runtime", "bash")).out.trim();
+  expect((await inProcess("session", "exec", session, "--", "sh", "-c", script)).code).toBe(0);
+  return { up, session };
+}
+
+test("SIGTERM keeps the files of open sessions", async () => {
+  const { up, session } = await foregroundWithSession("echo precious > notes");
+
+  up.child.kill("SIGTERM");
+
+  expect((await up.ended).code).toBe(0);
+  expect((await local("up", "-d")).code).toBe(0);
+  expect(await inProcess("session", "exec", session, "--", "cat", "notes")).toMatchObject({ out: "precious\n" });
+});
+
+test("if a session cannot be saved, Ctrl-C leaves the cluster running until a second signal", async () => {
+  const { up, session } = await foregroundWithSession(`mkdir -p ${"d/".repeat(101)}`);
+
+  up.child.kill("SIGINT");
+
+  await expect.poll(() => up.err, { timeout: 30_000 }).toMatch(new RegExp(`still running.*${session}`, "s"));
+  expect((await inProcess("session", "exec", session, "--", "test", "-d", "d")).code).toBe(0);
+
+  up.child.kill("SIGTERM");
+
+  expect((await up.ended).code).toBe(130);
+  expect(await processesBelow(directory)).toEqual([]);
+});
+
+test("down with --force stops a cluster without an attempt to save its sessions", async () => {
+  const { up } = await foregroundWithSession(`mkdir -p ${"d/".repeat(101)}`);
+
+  expect((await local("down", "--force")).code).toBe(0);
+
+  expect(await up.ended).toMatchObject({ code: 0, err: "" });
 });
 
 test("a Runtime with only a store saves the workspace of a deleted Pod, and down waits for that save", async () => {

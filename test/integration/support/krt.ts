@@ -66,6 +66,11 @@ export class Krt {
     return this.#out;
   }
 
+  /** The standard error so far. */
+  get err(): string {
+    return this.#err;
+  }
+
   /**
    * Waits until the output contains a string.
    * @throws Error with all output if the process exits or 30 s pass first
