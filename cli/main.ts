@@ -17,10 +17,15 @@ import { watchInterrupts } from "./system/interrupts.ts";
  * Runs `krt` and ends the process.
  *
  * @param argv the arguments after the name of the program
+ * @param onCommand called with the words of the command, such as `session exec`, before the command runs
  */
-export async function main(argv: readonly string[]): Promise<never> {
+export async function main(argv: readonly string[], onCommand?: (path: string) => void): Promise<never> {
   const interrupts = watchInterrupts();
-  const onStart = (path: string) => interrupts.setGracePeriod(gracePeriodOf(path));
+  const onStart = (path: string) => {
+    interrupts.setGracePeriod(gracePeriodOf(path));
+    onCommand?.(path);
+  };
+
   const code = await runCommand(argv, systemEnvironment(interrupts), onStart);
   await flushOutput();
   return interrupts.signal.aborted ? exitAfterInterrupt(code) : process.exit(code);

@@ -8,6 +8,7 @@ import { createRequire, getCompileCacheDir } from "node:module";
 import { join } from "node:path";
 import { Script } from "node:vm";
 import { crc32 } from "node:zlib";
+import type { main as krt } from "#cli/main.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 
 /**
@@ -15,14 +16,40 @@ import { tryOrUndefined } from "#util/fallback.ts";
  */
 const entry = "./krt-main.cjs";
 
+/** The flags that can precede a word of the command, and take the next argument as their value. */
+const globalFlag = /^(-n|--namespace|--context|--kubeconfig)$/;
+const maxCommandWords = 3;
+
+/** Returns the words that can name the command. Only the parser knows where the names of objects begin. */
+function leadingWords(argv: readonly string[]): string[] {
+  if (argv.includes("--help") || argv.includes("-h")) return ["help"];
+
+  return argv
+    .filter((arg, at) => /^\w[\w-]{0,31}$/.test(arg) && !globalFlag.test(argv[at - 1] ?? ""))
+    .slice(0, maxCommandWords);
+}
+
 export function main(argv: readonly string[]): Promise<never> {
   const directory = import.meta.dirname;
   const requireOther = createRequire(import.meta.url);
   const cacheDirectory = getCompileCacheDir();
-  const isHelp = argv.includes("--help") || argv.includes("-h");
-  const command = isHelp ? "help" : (/^[\w-]{1,16}/.exec(argv[0] ?? "")?.[0] ?? "");
+  const words = leadingWords(argv);
   const modules = new Map<string, { exports: unknown }>();
-  const unsaved = new Map<string, Script>();
+  /** `wordCount` is the number of words in the name of the cache file that V8 has accepted. */
+  const scripts = new Map<string, { script: Script; wordCount: number | undefined }>();
+  let commandWordCount = 1;
+
+  const cacheOf = (name: string, wordCount: number) =>
+    join(cacheDirectory ?? "", `${name}.${words.slice(0, wordCount).join(".")}.bin`);
+
+  function findBytecode(name: string): { cachedData: Buffer; wordCount: number } | undefined {
+    for (let wordCount = words.length || 1; wordCount > 0; wordCount--) {
+      const cachedData = tryOrUndefined(() => readBytecode(cacheOf(name, wordCount)));
+      if (cachedData !== undefined) return { cachedData, wordCount };
+    }
+
+    return undefined;
+  }
 
   function load(name: string): unknown {
     if (!name.startsWith("./krt-")) return requireOther(name);
@@ -33,21 +60,27 @@ export function main(argv: readonly string[]): Promise<never> {
     const module = { exports: {} };
     modules.set(name, module);
     const filename = join(directory, name);
-    const cache = cacheDirectory && name !== entry ? join(cacheDirectory, `${name}.${command}.bin`) : undefined;
-    const cachedData = cache === undefined ? undefined : tryOrUndefined(() => readBytecode(cache));
+    const isCached = Boolean(cacheDirectory) && name !== entry;
+    const { cachedData, wordCount } = (isCached && findBytecode(name)) || {};
     // Each chunk is one function in ASCII, so it needs no decoding and no copy.
     const script = new Script(readFileSync(filename).toString("latin1"), { filename, cachedData });
-    if (cache !== undefined && script.cachedDataRejected !== false) unsaved.set(cache, script);
+    if (isCached) scripts.set(name, { script, wordCount: script.cachedDataRejected ? undefined : wordCount });
 
     script.runInThisContext()(module.exports, load, module, filename, directory);
     return module.exports;
   }
 
   process.once("exit", (code) => {
-    if (code === 0)
-      for (const [path, script] of unsaved) tryOrUndefined(() => writeBytecode(path, script.createCachedData()));
+    if (code !== 0) return;
+
+    for (const [name, { script, wordCount }] of scripts) {
+      if (wordCount !== commandWordCount)
+        tryOrUndefined(() => writeBytecode(cacheOf(name, commandWordCount), script.createCachedData()));
+    }
   });
-  return (load(entry) as { main: typeof main }).main(argv);
+  return (load(entry) as { main: typeof krt }).main(argv, (path) => {
+    commandWordCount = path.split(" ").length;
+  });
 }
 
 /** V8 can crash on damaged bytecode. */

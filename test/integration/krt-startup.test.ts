@@ -1,4 +1,4 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { glob, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
@@ -35,6 +35,20 @@ test("krt reuses its bytecode, and replaces damaged bytecode", async () => {
   expect(compiledKB).toBe(kB);
   expect(kB).toBeGreaterThan(100);
   expect((await loadedBy(cluster, "runtime list", cache)).compiledKB).toBeLessThan(1);
+});
+
+test("each command has separate bytecode, whatever its flags and the names of its objects are", async () => {
+  const { cache } = await filledCache(cluster);
+
+  const first = await loadedBy(cluster, "runtime get bash", cache);
+  const second = await loadedBy(cluster, "-n default runtime --namespace=default get bash", cache);
+
+  expect(first.compiledKB).toBe(first.kB);
+  expect(second.compiledKB).toBeLessThan(1);
+  const files = await Array.fromAsync(glob(`${cache}/**/krt-*.bin`));
+  expect(new Set(files.map((file) => file.split(".cjs.")[1]))).toEqual(
+    new Set(["runtime.list.bin", "runtime.get.bin"]),
+  );
 });
 
 test("krt works without a temporary directory", async () => {
