@@ -69,7 +69,12 @@ export type ItemError = Infer<typeof ItemError>;
 
 export const ItemResult = Model("ItemResult", "The result of one item of a Batch.", {
   index: Count("The position of the item, starting at 0."),
-  error: Type.Optional(Described(ItemError, "Why the item failed. It is absent if the item succeeded.")),
+  error: Type.Optional(
+    Described(
+      ItemError,
+      "Why the item failed. The SDKs also set it if the item returned no value, and its standard output was truncated, masked or not UTF-8.",
+    ),
+  ),
   value: Type.Optional(Type.Unknown({ description: "The value that the handler returned." })),
   exitCode: Type.Optional(Type.Integer({ description: "The exit code of the command or script." })),
   outputs: Type.Optional(
@@ -77,7 +82,9 @@ export const ItemResult = Model("ItemResult", "The result of one item of a Batch
   ),
   stdout: Type.Optional(Type.String({ description: "The item's standard output, as UTF-8 text.", default: "" })),
   stderr: Type.Optional(Type.String({ description: "The item's standard error, as UTF-8 text.", default: "" })),
-  truncated: Type.Optional(Type.Boolean({ description: "Whether the output exceeded its limit.", default: false })),
+  truncated: Type.Optional(
+    Type.Boolean({ description: "Whether standard output exceeded its limit.", default: false }),
+  ),
   invalidUtf8: Type.Optional(
     Type.Boolean({
       description: "Whether standard output had bytes that are not UTF-8, which were replaced with U+FFFD.",

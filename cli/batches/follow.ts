@@ -5,7 +5,7 @@ import type { Batch } from "#api/kinds/batch.ts";
 import { ErrorGrouper } from "#sdk/batch-errors.ts";
 import { batchInfoOf, changeBatch } from "#sdk/batches/batches.ts";
 import type { OutputFolder } from "#sdk/batches/output-folder.ts";
-import { isOutputMasked, type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
+import { outputDamage, type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
 import { printable } from "#sdk/text.ts";
 import { wasAbortedBy } from "../aborted.ts";
 import type { ClusterContext } from "../cluster/context.ts";
@@ -77,16 +77,12 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
 }
 
 function damageOf(result: ItemResult): string | undefined {
-  const { truncated, invalidUtf8, value } = result;
+  const { truncated, value } = result;
   if (truncated && result.error !== undefined)
     return `exceeded ${maxItemOutputBytes / 1024} KiB, so only its beginning and its end were kept`;
-  if (truncated)
-    return `was cut off at ${maxItemOutputBytes / 1024} KiB; use smaller items, or upload the output from the item`;
-  if (isOutputMasked(result))
-    return "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap";
   if (typeof value === "string" && !value.isWellFormed())
     return "is not valid Unicode, so some characters were replaced; use -o json";
-  return invalidUtf8 ? "is not UTF-8, so some bytes were replaced; encode binary output with base64" : undefined;
+  return outputDamage(result);
 }
 
 function valueIn(line: string, { value: _, ...others }: ItemResult): string {

@@ -45,6 +45,10 @@ test("an item is always one argument, and never shell code", async () => {
   ]);
 });
 
+test("map rejects an item inside the code of a shell", async () => {
+  await expect(map(["$(id)"], { args: ["sh", "-c", "echo {}"] })).rejects.toThrow("{} is inside the code of sh -c");
+});
+
 test("a command is always a program, and never a built-in command of the shell that starts it", async () => {
   const results = await map(["cd", "true", "exit", "./true", "", "false", "ls"], { args: ["{}"], parallelism: 1 });
   expect(results.map(({ exitCode }) => exitCode)).toEqual([127, 0, 127, 127, expect.toBeOneOf([126, 127]), 1, 0]);
@@ -62,7 +66,15 @@ test("a script's result has its exit code, outputs and bounded output", async ()
       stderr: "oops\n",
       error: { reason: "ExitNonZero", message: "exit code 1", item: "1" },
     },
-    { index: 2, exitCode: 0, outputs: { n: "2" }, stdout: "x".repeat(256 * 1024), stderr: "oops\n", truncated: true },
+    {
+      index: 2,
+      exitCode: 0,
+      outputs: { n: "2" },
+      stdout: "x".repeat(256 * 1024),
+      stderr: "oops\n",
+      truncated: true,
+      error: { reason: "OutputsTooLarge", message: expect.stringContaining("was cut off at 256 KiB") },
+    },
   ]);
 });
 
@@ -166,6 +178,14 @@ test.each([
   [["printf", "\\377{}"], "is not UTF-8"],
 ])("krt map fails if it cannot print the whole output of %j", async (command, message) => {
   expect(await krt(["map", ...command], "0")).toMatchObject({ code: 1, err: expect.stringContaining(message) });
+});
+
+test("a long log on standard error does not fail krt map", async () => {
+  expect(await krt(["map", "--", "sh", "-c", 'seq 100000 >&2; echo "$0"'], "a")).toMatchObject({
+    code: 0,
+    out: "a\n",
+    err: expect.stringContaining("the middle of the output was left out"),
+  });
 });
 
 test("krt explains a Batch that cannot start", async () => {

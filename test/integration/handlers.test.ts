@@ -2,7 +2,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { type BatchWork, type Cluster, connect } from "#sdk/index.ts";
@@ -196,9 +196,7 @@ test("krt fails if masking changed the results that it prints", async () => {
   });
 });
 
-test("a Secret in a return value fails the item, and the SDK warns about masked output", async () => {
-  const warn = vi.spyOn(process, "emitWarning");
-  onTestFinished(() => warn.mockRestore());
+test("a Secret is an error in a return value, and in the standard output of an item that returns no value", async () => {
   const source = "export const handle = ([value, text]) => { process.stdout.write(text); return value; };";
   expect(
     await map(
@@ -208,6 +206,7 @@ test("a Secret in a return value fails the item, and the SDK warns about masked 
         ["badminton", ""],
         [1, "admin"],
         [exact, ""],
+        [null, "admin"],
       ],
       { env },
     ),
@@ -215,8 +214,14 @@ test("a Secret in a return value fails the item, and the SDK warns about masked 
     { index: 0, error: expect.objectContaining({ reason: "OutputsInvalid" }) },
     { index: 1, value: 1, stdout: "***", masked: ["stdout"] },
     { index: 2, value: exact },
+    {
+      index: 3,
+      value: null,
+      stdout: "***",
+      masked: ["stdout"],
+      error: expect.objectContaining({ reason: "OutputsInvalid" }),
+    },
   ]);
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/item 1 .* Secret/), "KruntimesWarning"]]);
 });
 
 test("a Secret in an output fails the item", async () => {

@@ -143,7 +143,7 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
     outputs: outputs && Object.fromEntries(Object.entries(outputs).map((entry) => entry.map(maskIn("outputs")))),
     stdout: stdout || undefined,
     stderr: (notices ? stderr.replace(/[^\n]$/, "$&\n") + notices : stderr) || undefined,
-    truncated: (end.stdout?.tail ?? end.stderr?.tail) !== undefined || undefined,
+    truncated: end.stdout?.tail !== undefined || undefined,
     invalidUtf8: hasInvalidUtf8(end.stdout) || undefined,
     files: error ? undefined : files,
     attempts: attempts > 1 ? attempts : undefined,

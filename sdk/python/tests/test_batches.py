@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pandas
 import pytest
-from kruntimes import BatchFilesError, LocalFiles, connect
-from kruntimes.batches import MaskingCheck, json_lines, results_in
+from kruntimes import BatchFilesError, ItemResult, LocalFiles, connect
+from kruntimes.batches import json_lines, results_in, with_output_error
 
 
 def page_of(outputs: list[str]) -> str:
@@ -30,11 +30,18 @@ def test_reading_a_page_needs_less_memory_than_its_text() -> None:
         tracemalloc.stop()
 
 
-def test_masked_results_cause_one_warning() -> None:
-    page = "".join(json.dumps({"index": index, "masked": [field]}) + "\n" for index, field in enumerate(["stderr", "value", "stdout"]))
-    with pytest.warns(UserWarning, match="item 1 of Batch rows .* Secret") as caught:
-        assert list(map(MaskingCheck("rows"), results_in(page))) == list(results_in(page))
-    assert len(caught) == 1
+@pytest.mark.parametrize(
+    ("fields", "reason"),
+    [
+        ({"masked": ["stdout"]}, "OutputsInvalid"),
+        ({"masked": ["value"], "value": "***"}, "OutputsInvalid"),
+        ({"masked": ["stdout"], "value": 0}, None),
+        ({"masked": ["stderr"]}, None),
+    ],
+)
+def test_masking_is_an_error_only_if_it_changed_the_result(fields: dict[str, object], reason: str | None) -> None:
+    error = with_output_error(ItemResult.from_json({"index": 0, **fields})).error
+    assert (error and error.reason) == reason
 
 
 def test_a_data_frame_is_rejected_with_advice_that_works() -> None:

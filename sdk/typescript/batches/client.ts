@@ -20,7 +20,7 @@ import { BatchFilesError, BatchStoppedError, batchInfoOf, changeBatch, mapTtlSec
 import { findFiles, uploadFiles } from "./input-files.ts";
 import { itemFields, jsonList } from "./items.ts";
 import { OutputFolder } from "./output-folder.ts";
-import { isOutputMasked, type ResultOptions, resultPages } from "./results.ts";
+import { type ResultOptions, resultPages, withOutputError } from "./results.ts";
 import { type BatchWork, specOfWork } from "./work.ts";
 
 /**
@@ -162,20 +162,9 @@ export function batchClient({ context, once, route }: ClientDeps): BatchClient {
     folder?: OutputFolder,
     onChange?: (batch: Batch) => void,
   ) {
-    let hasWarned = false;
     const pages = resultPages(batch, options, once, onChange);
     for await (const page of folder?.saving(pages, batch, once, options.signal) ?? pages) {
-      for (const line of page) {
-        const result = decodeJson(line) as ItemResult;
-        if (!hasWarned && isOutputMasked(result)) {
-          hasWarned = true;
-          emitWarning(
-            `the output of item ${result.index} of Batch ${batch.metadata.name} contained the value of a Secret, which was replaced with ***; check the field "masked" of each result, and keep values that are not secret in a ConfigMap`,
-          );
-        }
-
-        yield result;
-      }
+      for (const line of page) yield withOutputError(decodeJson(line) as ItemResult);
     }
 
     if (folder?.problem !== undefined) throw new BatchFilesError(folder.problem);

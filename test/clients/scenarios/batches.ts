@@ -21,6 +21,20 @@ export const scenarios: Scenarios = {
     });
   },
 
+  async "a result has an error if its standard output did not arrive exactly"({ client, runtime }) {
+    const commands = ["echo a", "seq 100000", "printf '\\377'", "seq 100000 >&2", "seq 100000; exit 1"];
+
+    const results = await Array.fromAsync(client.map(commands, { runtime, args: ["sh", "-c", "{}"] }));
+
+    expect(results.map(({ error }) => error?.reason)).toEqual([
+      undefined,
+      "OutputsTooLarge",
+      "OutputsInvalid",
+      undefined,
+      "ExitNonZero",
+    ]);
+  },
+
   async "a Batch can be inspected, retried and deleted"({ client, runtime, unique }) {
     const name = unique("batch");
     const labels = { group: unique("group") };

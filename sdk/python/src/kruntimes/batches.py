@@ -5,17 +5,18 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-import warnings
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from .errors import KruntimesError, StatusError
 from .exact_json import encode_json
-from .models import BatchInfo, ItemResult
+from .models import BatchInfo, ItemError, ItemResult
 from .runs import DIGEST, digest_of
 
 MAX_ITEMS = 1_000_000
 MAX_ITEM_BYTES = 100 * 1024
+MAX_OUTPUT_BYTES = 256 * 1024
 MAX_INLINE_BYTES = 256 * 1024
 MAX_LIST_BYTES = 64 * 1024 * 1024
 MAP_TTL_SECONDS = 3600
@@ -114,22 +115,20 @@ def results_in(lines: str) -> Iterator[ItemResult]:
         start = end + 1
 
 
-class MaskingCheck:
-    """Passes results through, and warns about the first result whose value or standard output was masked."""
-
-    def __init__(self, batch: str) -> None:
-        self._batch = batch
-        self._has_warned = False
-
-    def __call__(self, result: ItemResult) -> ItemResult:
-        if result.masked and not self._has_warned and ("value" in result.masked or "stdout" in result.masked):
-            self._has_warned = True
-            warnings.warn(
-                f"the output of item {result.index} of Batch {self._batch} contained the value of a Secret, which was replaced with ***; "
-                'check the field "masked" of each result, and keep values that are not secret in a ConfigMap',
-                stacklevel=3,
-            )
+def with_output_error(result: ItemResult) -> ItemResult:
+    """Adds an error to a result whose data was changed. Beside a return value, standard output is only a log."""
+    masked = result.masked or ()
+    if result.error or (result.value is not None and "value" not in masked):
         return result
+    if result.truncated:
+        damage = f"was cut off at {MAX_OUTPUT_BYTES // 1024} KiB; write large results to a file, and logs to standard error"
+    elif "value" in masked or "stdout" in masked:
+        damage = "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap"
+    elif result.invalid_utf8:
+        damage = "is not UTF-8, so some bytes were replaced; encode binary output with base64"
+    else:
+        return result
+    return replace(result, error=ItemError("OutputsTooLarge" if result.truncated else "OutputsInvalid", f"the output {damage}"))
 
 
 def segments_of(batch: Mapping[str, Any]) -> str:

@@ -401,7 +401,7 @@ class ItemResult:
     index: int
     """The position of the item, starting at 0."""
     error: ItemError | None = None
-    """Why the item failed. It is absent if the item succeeded."""
+    """Why the item failed. The SDKs also set it if the item returned no value, and its standard output was truncated, masked or not UTF-8."""
     value: Any | None = None
     """The value that the handler returned."""
     exit_code: int | None = None
@@ -413,7 +413,7 @@ class ItemResult:
     stderr: str = ""
     """The item's standard error, as UTF-8 text."""
     truncated: bool = False
-    """Whether the output exceeded its limit."""
+    """Whether standard output exceeded its limit."""
     invalid_utf8: bool = False
     """Whether standard output had bytes that are not UTF-8, which were replaced with U+FFFD."""
     attempts: int = 1

@@ -18,7 +18,7 @@ from .sync_uploads import upload, upload_sender
 from .sync_workflow_actions import create_once
 from .arguments import duration_of, seconds
 from .batch_files import BatchFilesError, InputFiles, LocalFiles, OutputFolder
-from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, MaskingCheck, info_of, json_lines, merged, new_batch, results_in, segments_of
+from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, info_of, json_lines, merged, new_batch, results_in, segments_of, with_output_error
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
 from .models import BatchInfo, ItemResult
@@ -267,7 +267,7 @@ class BatchMethods(Feature):
     def _batch_pages(
         self, batch: Object, query: dict[str, str], follow: bool, folder: OutputFolder | None
     ) -> Generator[Iterable[ItemResult], None]:
-        segments, check = "", MaskingCheck(batch["metadata"]["name"])
+        segments = ""
         with closing(self._api.watch("batches", batch["metadata"]["name"], None, batch)) as versions:
             for current in versions:
                 if follow and segments_of(current) == segments and not info_of(current).done:
@@ -275,8 +275,8 @@ class BatchMethods(Feature):
                 segments = segments_of(current)
                 while True:
                     page = self._batch_page(batch, query)
-                    results = map(check, results_in(page.pop("results")))
-                    yield self._save_files(batch, list(results), folder) if folder else results
+                    results = results_in(page.pop("results"))
+                    yield map(with_output_error, self._save_files(batch, list(results), folder) if folder else results)
                     query = {**query, "cursor": page["cursor"]}
                     if not page["more"]:
                         break
