@@ -164,6 +164,11 @@ test.each<[string, string, "nothing" | "force" | "any input" | "any Retry"]>([
     `a: {if: inputs.force}, gate: {needs: a, steps: [{${restrictedGate}}]}, b: {needs: gate, if: "!failure() && !cancelled()"}`,
     "force",
   ],
+  [
+    "is skipped with an earlier job, while another branch does the work",
+    `a: {if: "!inputs.force"}, gate: {needs: a, steps: [{${restrictedGate}}]}, unasked: {if: inputs.force}`,
+    "force",
+  ],
   ["depends on an output", `a: {}, ${byOutput}`, "any input"],
   [
     "depends on an answer that anyone can give",

@@ -7,13 +7,13 @@ const approve: JobSpec = { steps: [{ suspend: { approvers: { users: ["ann"] } } 
 const work: JobSpec = { steps: [{ run: "true" }] };
 const switchesOf = (jobs: Record<string, JobSpec>) => gateSwitches({ jobs }, { workflows: [], actions: [] });
 
-test("the condition of a job before a gate is a switch only in a called Workflow", () => {
+test("the condition of a job before a gate is a switch, also in a called Workflow", () => {
   const jobs = { plan: { ...work, if: "inputs.review" }, approve: { ...approve, needs: "plan" } };
   const child = { name: "child", uid: "u", generation: 1, spec: { jobs } };
   const snapshot: TemplateSnapshot = { workflows: [child], actions: [] };
   const parent = gateSwitches({ jobs: { call: { uses: "child", with: { review: "${{ inputs.ask }}" } } } }, snapshot);
   expect(["ask", "version"].filter(parent.usesInput)).toEqual(["ask"]);
-  expect(switchesOf(jobs).usesInput("review")).toBe(false);
+  expect(switchesOf(jobs).usesInput("review")).toBe(true);
 });
 
 test("any input can reach an artifact from which a called Workflow decides about its gate", () => {

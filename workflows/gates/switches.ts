@@ -8,7 +8,7 @@ import { Binary } from "@actions/expressions/ast";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { propertiesOf } from "#util/json.ts";
-import { ancestorsOf, buildGraph, type JobGraph } from "../compile/graph.ts";
+import { ancestorsOf, buildGraph } from "../compile/graph.ts";
 import {
   canBecomeTrue,
   literalText,
@@ -76,10 +76,8 @@ export function gateDeciders(root: WorkflowSpec, templates: Templates): Readonly
     return canContainAnyInput(source) ? earlier : [];
   }
 
-  // A gate is skipped together with an earlier job, and another branch of the graph can then do the work unasked.
-  const switches = [...workflow.switches, ...conditionsBefore(workflow.gatedIds, root, graph)];
   const deciders = new Map<string, string>();
-  for (const { job, references } of switches) {
+  for (const { job, references } of workflow.switches) {
     const ids = sourcesOf(references, nodes, referencesIn).flatMap((source) => jobsBehind(source, job));
     for (const id of ids) if (!deciders.has(id)) deciders.set(id, job);
   }
@@ -127,7 +125,7 @@ function gatedWorkflows(
     const gatedIds = new Set(gated.map(([id]) => id));
     const switches = [
       ...gated.map(([id, job]) => ({ job: id, references: switchesInJob(job, calledBy(job), isGate) })),
-      ...switchesAround(gatedIds, spec, spec !== root),
+      ...switchesAround(gatedIds, spec),
     ];
     const allReferences = switches.flatMap(({ references }) => references);
     const workflow = { spec, gatedIds, switches, sources: sourcesOf(allReferences, objectsIn(spec), referencesIn) };
@@ -205,28 +203,21 @@ function artifactOwner(value: unknown): string[] {
 }
 
 /**
- * Some later jobs can run although a gate has not opened. The condition of an earlier job can then skip the gate alone.
+ * A gate is skipped together with an earlier job, and another branch of the graph can then do the work unasked. Some
+ * later jobs can also run although a gate has not opened.
  */
-function switchesAround(gated: ReadonlySet<string>, spec: WorkflowSpec, isCalled: boolean): JobSwitches[] {
+function switchesAround(gated: ReadonlySet<string>, spec: WorkflowSpec): JobSwitches[] {
   const { graph } = buildGraph(plainJobs(spec), "");
-  const switches: JobSwitches[] = [];
-  // A called run succeeds if its gate is skipped, and its caller then continues.
-  const bypassed = new Set<string>(isCalled ? gated : []);
-  for (const [id, job] of Object.entries(spec.jobs)) {
-    const gates = ancestorsOf(id, graph).filter(
-      (other) => gated.has(other) && (hasStatusFunction(job) || spec.jobs[other]?.["continue-on-error"]),
-    );
-    if (gates.length > 0) switches.push({ job: id, references: [job, ...(job.steps ?? [])].flatMap(laterCondition) });
-
-    for (const gate of gates) bypassed.add(gate);
-  }
-
-  return [...switches, ...conditionsBefore(bypassed, spec, graph)];
-}
-
-function conditionsBefore(gated: ReadonlySet<string>, spec: WorkflowSpec, graph: JobGraph): JobSwitches[] {
   const earlier = new Set([...gated].flatMap((id) => ancestorsOf(id, graph)));
-  return [...earlier].map((id) => ({ job: id, references: ownCondition(spec.jobs[id] ?? {}) }));
+  const later = Object.entries(spec.jobs).filter(([id, job]) =>
+    ancestorsOf(id, graph).some(
+      (other) => gated.has(other) && (hasStatusFunction(job) || spec.jobs[other]?.["continue-on-error"]),
+    ),
+  );
+  return [
+    ...later.map(([id, job]) => ({ job: id, references: [job, ...(job.steps ?? [])].flatMap(laterCondition) })),
+    ...[...earlier].map((id) => ({ job: id, references: ownCondition(spec.jobs[id] ?? {}) })),
+  ];
 }
 
 type Conditional = Pick<JobSpec, "if">;
