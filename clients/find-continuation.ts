@@ -4,7 +4,13 @@ import { callerOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { continuationOf, continuedUid, hasEndedWithoutSuccess, maxLaterRuns } from "#api/workflows/continuation.ts";
+import {
+  continuationOf,
+  continuedUid,
+  hasEndedWithoutSuccess,
+  type LaterRun,
+  maxLaterRuns,
+} from "#api/workflows/continuation.ts";
 import { isGithubRun } from "#api/workflows/reuse-command.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";
@@ -12,7 +18,7 @@ import { parseTime } from "#util/time.ts";
 import { listArchived } from "./archive-client.ts";
 
 /** Returns undefined for a run that has no work left. The result is only a hint, so a list that fails counts as empty. */
-export async function findContinuation(run: WorkflowRun, client: Client): Promise<WorkflowRun | undefined> {
+export async function findContinuation(run: WorkflowRun, client: Client): Promise<LaterRun | undefined> {
   if (!hasEndedWithoutSuccess(run) || callerOf(run) !== undefined || isGithubRun(run)) return undefined;
 
   const { namespace = "", creationTimestamp } = run.metadata;

@@ -13,22 +13,23 @@ interface NamespaceArchive {
 /**
  * Returns the run that has continued a run.
  *
- * @param archived where to search besides the cluster
- * @param counts selects the runs in the cluster that count
+ * @param archived where to search besides the cluster. This reads stored data: 0.6.0 did not record continuations.
+ * @param counts selects the runs that count
  */
 export async function readContinuation(
   run: WorkflowRun,
   informers: Informers,
   archived: NamespaceArchive | undefined,
-  counts: (later: WorkflowRun) => boolean = () => true,
+  counts?: (later: WorkflowRun) => boolean,
 ): Promise<WorkflowRun | undefined> {
   if (!hasEndedWithoutSuccess(run)) return undefined;
 
   const byContinuedUid = Map.groupBy(archived ? await archivedSince(run, archived) : [], continuedUid);
-  return continuationOf(run, (uid) => [
+  const runsAfter = (uid: string) => [
     ...(byContinuedUid.get(uid) ?? []),
-    ...informers.workflowRuns.byIndex("continues", objectKey(run.metadata.namespace, uid)).filter(counts),
-  ]);
+    ...informers.workflowRuns.byIndex("continues", objectKey(run.metadata.namespace, uid)),
+  ];
+  return continuationOf(run, runsAfter, counts);
 }
 
 async function archivedSince({ metadata, spec }: WorkflowRun, { archive, namespaceUid }: NamespaceArchive) {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { PlannedJob } from "../kinds/workflow-reuse.ts";
 import type { WorkflowRun } from "../kinds/workflow-run.ts";
-import { continuationOf, continuedUid, describeOutcome } from "./continuation.ts";
+import { continuationAnnotation, continuationOf, continuedUid, describeOutcome } from "./continuation.ts";
 
 const first: WorkflowRun = {
   metadata: { name: "first", uid: "first" },
@@ -42,4 +42,14 @@ test("a run that has done a part of the unfinished work names the jobs that it h
 test("a regular run takes precedence over a newer trial", () => {
   const regular = later("regular", "first");
   expect(continuationAmong(regular, later("trial", "first", { trial: {} }))).toBe(regular);
+});
+
+test("a record stands in for a deleted run, but not on a copy of the annotated run", () => {
+  const annotations = { ...continuationAnnotation(first, later("deleted", "first")) };
+  const recorded = { ...first, metadata: { ...first.metadata, annotations } };
+  const next: WorkflowRun = { metadata: { name: "next", uid: "next" }, spec: {} };
+
+  expect(continuationOf(recorded, () => [])?.metadata.name).toBe("deleted");
+  expect(continuationOf(recorded, (uid) => (uid === "deleted" ? [next] : []))).toBe(next);
+  expect(continuationOf({ ...recorded, metadata: { ...recorded.metadata, uid: "copy" } }, () => [])).toBeUndefined();
 });

@@ -3,7 +3,7 @@ import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import { callerOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Reason } from "#api/status/reasons.ts";
-import { describeContinuation } from "#api/workflows/continuation.ts";
+import { describeContinuation, type LaterRun } from "#api/workflows/continuation.ts";
 import { isGithubRun } from "#api/workflows/reuse-command.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { findContinuation } from "#clients/find-continuation.ts";
@@ -82,6 +82,8 @@ export async function whereWorkContinues(run: WorkflowRun, cluster: ClusterConte
     `${text}. To see it, use:`,
     commandLine(["get", name], cluster),
   ];
+  const showLater = (later: LaterRun): string[] =>
+    later.isOnlyRecorded ? [`${describeContinuation(later)}.`] : show(describeContinuation(later), lookupName(later));
 
   const caller = callerOf(run);
   if (caller !== undefined) {
@@ -90,7 +92,7 @@ export async function whereWorkContinues(run: WorkflowRun, cluster: ClusterConte
   }
 
   const continuation = await findContinuation(run, cluster.client);
-  const lines = continuation ? show(describeContinuation(continuation), lookupName(continuation)) : [];
+  const lines = continuation ? showLater(continuation) : [];
   // Only a regular run can still reuse a run that a trial has continued.
   if (continuation !== undefined && (isTrial(run) || !isTrial(continuation))) return { lines, canContinue: false };
 

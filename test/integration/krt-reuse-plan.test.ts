@@ -127,6 +127,29 @@ test("@latest does not choose between a trial and a newer run that has failed", 
   });
 });
 
+async function moveToArchive(name: string): Promise<void> {
+  await cluster.until(workflowRuns, name, isArchived);
+  await cluster.client.of(workflowRuns).delete({ name, namespace });
+  await eventually(`${name} leaves the cluster`, async () => {
+    const { items } = await cluster.client.of(workflowRuns).list({ namespace });
+    return items.every(({ metadata }) => metadata.name !== name);
+  });
+}
+
+test("a run that was continued from the archive is still protected after it has returned to the cluster", async () => {
+  const deploy = async (script: string) =>
+    krt(`workflow deploy -f ${await define("bill", { jobs: { a: job(script) } })}`);
+  await deploy("false");
+  await krt("workflow run bill --name bill-1 --follow");
+  await moveToArchive("bill-1");
+  await deploy("true");
+  await krt("workflow run bill --name bill-2 --reuse bill-1 --follow");
+  await moveToArchive("bill-2");
+  await krt("workflow retry bill-1 --ignore-continuation --follow");
+
+  expect((await krt("workflow retry bill-1")).err).toMatch(/WorkflowContinued: WorkflowRun bill-2 /);
+});
+
 test("after a regular run has finished the work, a Retry is rejected, and krt recommends none", async () => {
   const deploy = async (script: string) =>
     krt(`workflow deploy -f ${await define("mail", { jobs: { a: job(script) } })}`);
@@ -145,16 +168,12 @@ test("after a regular run has finished the work, a Retry is rejected, and krt re
     expect([code, err]).toEqual([1, expect.stringMatching(/WorkflowContinued.*mail-2.*--ignore-continuation/s)]);
   }
 
-  // The archive remembers the later run after both have left the cluster.
-  for (const name of ["mail-1", "mail-2"]) {
-    await cluster.until(workflowRuns, name, isArchived);
-    await cluster.client.of(workflowRuns).delete({ name, namespace });
-    await eventually(`${name} leaves the cluster`, async () => {
-      const { items } = await cluster.client.of(workflowRuns).list({ namespace });
-      return items.every(({ metadata }) => metadata.name !== name);
-    });
-  }
+  await moveToArchive("mail-2");
+  expect((await krt("workflow retry mail-1")).err).toMatch(/WorkflowContinued: WorkflowRun mail-2 /);
+  expect((await krt("workflow run --reuse mail-1")).err).toContain("reuse mail-2 instead");
 
+  // The archive remembers the later run after both have left the cluster.
+  await moveToArchive("mail-1");
   expect((await krt("workflow retry mail-1")).err).toContain(notice);
   const again = { workflowRef: { name: "mail" }, reuse: { name: "mail-1" } };
   await cluster.create(workflowRuns, { metadata: { name: "mail-3", namespace }, spec: again });

@@ -1,9 +1,8 @@
 /** Decides whether a run can adopt anything from an earlier run. */
 
-import { lookupName } from "#api/archive/api.ts";
 import { callerOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { describeContinuation } from "#api/workflows/continuation.ts";
+import { describeContinuation, type LaterRun } from "#api/workflows/continuation.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 
@@ -15,7 +14,7 @@ import { isTrial } from "#api/workflows/trials.ts";
 export function whyNotReusable(
   { spec }: Pick<WorkflowRun, "spec">,
   earlier: WorkflowRun,
-  continuation?: WorkflowRun,
+  continuation?: LaterRun,
 ): string | undefined {
   const { status } = earlier;
   const subject = `WorkflowRun ${earlier.metadata.name}`;
@@ -36,7 +35,9 @@ export function whyNotReusable(
 
   // A regular run cannot use the results of a trial, so it has to repeat that work.
   if (continuation === undefined || (isTrial(continuation) && !isTrial({ spec }))) return undefined;
-  return `${describeContinuation(continuation, earlier.metadata.name)}, so its work could be done twice; reuse ${lookupName(continuation)} instead`;
+
+  const otherwise = continuation.isOnlyRecorded ? " if it is archived, or start a run without reuse" : "";
+  return `${describeContinuation(continuation, earlier.metadata.name)}, so its work could be done twice; reuse ${continuation.metadata.name} instead${otherwise}`;
 }
 
 const describeWorkflow = ({ spec }: WorkflowRun): string =>

@@ -3,6 +3,7 @@
 import { hasArchiveFinalizer } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { continuationAnnotation } from "#api/workflows/continuation.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { patchMetadata } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
@@ -38,6 +39,7 @@ async function readEarlierRun(deps: Deps, informers: Informers, current: Workflo
   const archived = namespaceUid && deps.archive && { archive: deps.archive, namespaceUid };
   return {
     run,
+    isOnlyArchived: namespaceUid !== undefined,
     compiled: definition && (await inSlices(compilingRun(run, definition), deps.clock)),
     continuation: await readContinuation(run, informers, archived || undefined, (other) => comesFirst(other, current)),
   };
@@ -99,6 +101,24 @@ export async function inheritMetadata(
 
   const change = inheritedMetadata(run, earlier);
   return change === undefined ? run : patchMetadata(deps, informers, run, change);
+}
+
+/**
+ * Records a run on the run that it continues, which must know about it even after its deletion. Call this before
+ * storing a confirmed plan. The write also conflicts with a simultaneous Retry, so only one of the two starts jobs.
+ */
+export async function recordContinuation(
+  deps: ControllerDeps,
+  informers: Informers,
+  later: WorkflowRun,
+  { run: earlier, isOnlyArchived }: EarlierRun = {},
+): Promise<void> {
+  const added = earlier && continuationAnnotation(earlier, later);
+  if (earlier === undefined || added === undefined) return;
+
+  const annotations = { ...earlier.metadata.annotations, ...added };
+  if (isOnlyArchived) await deps.archive?.relabel({ ...earlier, metadata: { ...earlier.metadata, annotations } });
+  else await patchMetadata(deps, informers, earlier, { annotations: added });
 }
 
 /**

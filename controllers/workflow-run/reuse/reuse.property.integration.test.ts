@@ -131,6 +131,50 @@ test("a run is continued only once, unless a regular run follows a trial", () =>
     expect(reasons.includes("CannotReuse")).toBe(!isAllowed);
   }));
 
+/** A Retry of `pipeline` would lack its artifact, which no Run of the fixture has stored. */
+const retryable = { jobs: { ...pipeline, report: job(["one"], { needs: ["train"] }) } };
+
+test("a deleted continuation still protects its results without an archive", () =>
+  forAllWithFixture(fc.boolean(), 6, async (isTrial, fixture) => {
+    const spec = { reuse, ...(isTrial && { trial: {} }) };
+    await prepare(fixture, retryable);
+    await failReport(fixture);
+    await start(fixture, "second", spec);
+    await fixture.finish("second", "report", "one", "Succeeded");
+    await fixture.plane.client.of(workflowRuns).delete(named("second"));
+    await fixture.plane.settle();
+
+    const message = expect.stringMatching(/second \(.*no longer in the cluster\) has already continued/);
+    const rejection = { reason: "WorkflowContinued", message };
+    expect(await fixture.requestAction("first", "Retry")).toMatchObject(rejection);
+    const skip = { nodeFieldSelector: "job=report" };
+    expect(await fixture.requestAction("first", "Skip", { skip })).toMatchObject(rejection);
+    await start(fixture, "third", spec);
+    expect(await fixture.status("third")).toMatchObject({ reason: "CannotReuse", message });
+
+    await start(fixture, "regular", { reuse });
+    expect(await startedJobs(fixture, "regular")).toEqual(isTrial ? ["report"] : []);
+  }));
+
+test("a run whose confirmation was not stored continues later, or has continued nothing", () =>
+  forAllWithFixture(fc.boolean(), 6, async (isStopped, fixture) => {
+    await prepare(fixture, retryable);
+    await failReport(fixture);
+    let isDown = true;
+    intercept(fixture.plane, (request) => {
+      if (isDown && JSON.stringify(request.body ?? "").includes('"confirmed":true')) throw new Error("outage");
+      return request;
+    });
+    await start(fixture, "second", { reuse });
+    if (isStopped) await fixture.requestAction("second", "Terminate");
+
+    isDown = false;
+    await fixture.plane.elapse(60_000);
+
+    expect(await startedJobs(fixture)).toEqual(isStopped ? [] : ["report"]);
+    expect((await fixture.requestAction("first", "Retry")).phase).toBe(isStopped ? "Succeeded" : "Failed");
+  }));
+
 const disturbances: Record<string, [disturb: (fixture: ActionFixture) => Promise<unknown>, problem?: string]> = {
   nothing: [async () => {}],
   deletion: [({ plane }) => plane.client.of(workflowRuns).delete(named("first")), "exists neither"],
@@ -178,6 +222,25 @@ test("no job starts if the earlier run changes just before the adoption is store
     await fixture.requestAction("second", "Retry");
     await start(fixture, "third", { reuse: { name: "second" } });
     expect([...(await startedJobs(fixture)), ...(await startedJobs(fixture, "third"))]).toEqual([]);
+  }));
+
+test("no job starts if a late write reopens the earlier run after its last read", () =>
+  forAllWithFixture(fc.constant(disturbances.retry?.[0]), 1, async (reopen, fixture) => {
+    await prepare(fixture);
+    await failReport(fixture);
+    let isDue = true;
+    intercept(fixture.plane, async (request) => {
+      if (isDue && /"confirmed":true|continued-by/.test(JSON.stringify(request.body ?? ""))) {
+        isDue = false;
+        await reopen?.(fixture);
+      }
+
+      return request;
+    });
+    await start(fixture, "second", { reuse });
+    await fixture.plane.elapse(5000);
+
+    expect(await fixture.status("second")).toMatchObject({ message: expect.stringContaining("was retried") });
   }));
 
 const comparisons = fc.constantFrom<{ paths: string | undefined; edits?: number[]; runs: string }>(

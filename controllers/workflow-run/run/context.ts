@@ -19,6 +19,8 @@ export interface EarlierRun {
   readonly run?: WorkflowRun;
   /** Absent if the run's definition is lost or no longer valid. */
   readonly compiled?: CompiledRun | undefined;
+  /** Set if the run is only in the archive. */
+  readonly isOnlyArchived?: boolean;
   /** Another run that has continued it first. */
   readonly continuation?: WorkflowRun | undefined;
 }

@@ -18,6 +18,7 @@ import { bytesOf, maxStoredBytes } from "#workflows/runs/status-budget.ts";
 import { buildTemplateSnapshot } from "#workflows/templates/snapshot.ts";
 import { moveEvents } from "../job/move-events.ts";
 import { writeCostMs } from "../pace.ts";
+import { recordContinuation } from "../reuse/read-earlier.ts";
 import { type ObservedState, planIn } from "../run/context.ts";
 import { type ControllerState, recallOutages } from "../state.ts";
 import { needsPages, planPages } from "./pages.ts";
@@ -72,6 +73,8 @@ export async function persist(
 ): Promise<void> {
   const { deps, informers } = state;
   const { client, clock } = deps;
+  if (status.reuse?.confirmed) await recordContinuation(deps, informers, observed.run, observed.earlier);
+
   const run = await protect(deps, informers, observed.run, status);
 
   const reported = withKstatus("WorkflowRun", status, clock.now());
