@@ -180,8 +180,8 @@ test.concurrent("a Retry, also from the archive, leaves the objects of the origi
     each: { "runs-on": "bash", "continue-on-error": true, batch: { completions: 1, run: "exit 1" } },
   });
   await run("again-a");
-  const before = await objectsOf("again-a");
   const { status } = await run("again-b", { reuse: { name: "again-a" } });
+  const before = await objectsOf("again-a");
   await leaveCluster("again-b");
 
   expect(await krt("workflow retry again-b")).toMatchObject({ code: 0 });
