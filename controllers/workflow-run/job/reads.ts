@@ -22,7 +22,9 @@ export function stepReads(context: JobContext, job: JobFields): Reads | undefine
   return readsOfSteps(context.plan, context.job, runs).reads;
 }
 
-export const batchReads = ({ status }: Batch): Reads | undefined => status?.ledger?.reads;
+/** A Batch without items has no record, but it has not read a ConfigMap either. */
+export const batchReads = ({ status }: Batch): Reads | undefined =>
+  status?.reason === "BatchEmpty" ? { configMaps: {} } : status?.ledger?.reads;
 
 export function callReads({ status }: WorkflowRun, job: JobPlan): Reads | undefined {
   const called = callOf(job)?.plan;
