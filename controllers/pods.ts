@@ -55,9 +55,3 @@ export const describeEnd = ({ status }: Pod): string =>
   findCondition(status?.conditions, "DisruptionTarget")?.message ??
   status?.reason ??
   `phase ${status?.phase}`;
-
-/** Returns the names of a Pod's extended resources. Kubernetes requires a limit for each, and its name has a domain. */
-export function devicesOf({ initContainers = [], containers }: Pod["spec"]): string[] {
-  const limited = [...initContainers, ...containers].flatMap(({ resources }) => Object.keys(resources?.limits ?? {}));
-  return [...new Set(limited)].filter((name) => name.includes("/"));
-}

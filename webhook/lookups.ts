@@ -65,6 +65,8 @@ export interface Lookups {
   recentWorkspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
   /** Like `recentWorkspace`, but omits the spec and status, which may be large. */
   recentWorkflowRun(namespace: string, name: string): Promise<KubeObject | undefined>;
+  /** Like `runtime`, but results are reused briefly. */
+  recentRuntime(namespace: string, name: string): Promise<Runtime | undefined>;
   /** Searches the runs of a namespace, and its archive, for artifacts that have expired or were deleted. */
   artifactLosses(namespace: string, targets: readonly ArtifactTarget[]): Promise<ArtifactLosses>;
   /** Runs long work in slices, so that other requests are not blocked. */
@@ -147,6 +149,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     snapshot: read(controllerRevisions),
     recentWorkspace: reusing(read(persistentWorkspaces, { query: fromWatchCache }), clock),
     recentWorkflowRun: reusing(read<KubeObject>(workflowRuns, { query: fromWatchCache, accept: metadataOnly }), clock),
+    recentRuntime: reusing(read(runtimes), clock),
     artifactLosses: (namespace, targets) =>
       findArtifactLosses({ client: client(), clock, producerNames }, namespace, targets),
     inSlices: (work) => inSlices(work, clock),

@@ -4,6 +4,7 @@ import { propertiesOf } from "#util/json.ts";
 import { MalformedReviewError, patchResponse, readReview } from "./admission-review.ts";
 import type { Review, ReviewDeps } from "./check.ts";
 import type { ReviewRequest } from "./handler.ts";
+import { isolateForTmp } from "./own-tmp.ts";
 import { recordRequester } from "./requester.ts";
 import { completeReuse } from "./reuse.ts";
 import { type Mutation, recordSubmitter } from "./submitter.ts";
@@ -11,17 +12,17 @@ import { type Mutation, recordSubmitter } from "./submitter.ts";
 type MutatingHandler = (request: ReviewRequest) => Promise<HttpResponse>;
 
 /**
- * Returns the handlers of the mutating webhooks, which never reject an object. `/trim` also records the submitter, so
- * that creating a Run needs only one call.
+ * Returns the handlers of the mutating webhooks, which never reject an object. `/trim` also records the submitter and
+ * isolates a task that names /tmp, so that creating a Run needs only one call.
  */
 export function mutatingHandlers(deps: ReviewDeps): Record<"submitter" | "trim" | "reuse", MutatingHandler> {
   const { controller } = deps;
   return {
     reuse: handlerOf(async (review) => ({ patch: await completeReuse(review, deps), warnings: [] })),
     submitter: handlerOf((review) => recordIdentity(review, controller)),
-    trim: handlerOf((review) => {
+    trim: handlerOf(async (review) => {
       const { patch, warnings } = recordIdentity(review, controller);
-      return { patch: [...trimManagedFields(review), ...patch], warnings };
+      return { patch: [...trimManagedFields(review), ...patch, ...(await isolateForTmp(review, deps))], warnings };
     }),
   };
 }

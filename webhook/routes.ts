@@ -26,6 +26,6 @@ export function addReviewRoutes(server: FastifyInstance, validator: Handler, dep
   const { submitter, trim, reuse } = mutatingHandlers(deps);
   add("validate", "Validates an object", (request) => validator.handle(request));
   add("submitter", "Records who submitted an object", submitter);
-  add("trim", "Records who submitted an object, and removes its managedFields", trim);
+  add("trim", "Records the submitter, removes managedFields, and isolates a task that names /tmp", trim);
   add("reuse", "Gives a WorkflowRun the inputs of the run that it reuses", reuse);
 }

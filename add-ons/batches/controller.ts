@@ -2,5 +2,5 @@ import type { ControllerAddOn } from "#controllers/add-on.ts";
 import { createBatchController } from "./controller/controller.ts";
 
 export default {
-  createController: (deps, informers) => createBatchController(deps, informers),
+  createController: (deps, informers, cluster) => createBatchController(deps, informers, cluster !== undefined),
 } satisfies ControllerAddOn;

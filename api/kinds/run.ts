@@ -91,7 +91,7 @@ export const RunSpec = Type.Object(
     isolation: Type.Optional(
       Enum(["Pod"], {
         description:
-          "Set this to `Pod` to give the Run an isolated Pod. The working directory is then `/krt-data/runs/UID`, and `/workspace` is a directory on the same volume. If not set, the Run shares a Pod with other Runs as capacity allows.",
+          "Set this to `Pod` to give the Run an isolated Pod. The working directory is then `/krt-data/runs/UID`, and `/workspace` is a directory on the same volume. If not set, the Run shares a Pod with other Runs as capacity allows. On Kubernetes, the default for a task that names `/tmp` is `Pod`.",
       }),
     ),
     identity: Type.Optional(IdentityRequest),

@@ -6,8 +6,8 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { agentVersionOf, currentAgentVersion } from "#api/runtimes/agent-version.ts";
+import { devicesOf } from "#api/runtimes/devices.ts";
 import { podContainers, podVolumes } from "#api/runtimes/pod-layout.ts";
-import { devicesOf } from "#controllers/pods.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { storeAccess, storeOfPod } from "#stores/descriptors.ts";

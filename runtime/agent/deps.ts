@@ -84,6 +84,8 @@ export interface AgentDeps extends KubeDeps {
   readonly installationStore?: InstallationStore | undefined;
   /** Absent in a Pod that Runs share. */
   readonly isolatedPod?: IsolatedPod;
+  /** Set in a shared Pod on Kubernetes. The /tmp of a local cluster belongs to the user's machine. */
+  readonly protectsTmp?: boolean;
   /** Absent except in a local cluster. */
   readonly machinePython?: Pick<MachinePython, "installedSince">;
   readonly git: GitFetcher;

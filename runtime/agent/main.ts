@@ -149,6 +149,7 @@ export async function main(args: readonly string[], addOns: readonly AgentAddOn[
         }),
       sink: createStreamSink(process.stdout, keeper?.copy),
       self: flags.self,
+      protectsTmp: flags.port !== undefined && !isIsolated,
       ...(flags.port === undefined && { machinePython: new MachinePython() }),
       ...(flags.isolatedPodFile !== undefined && { isolatedPod: openIsolatedPod(flags.isolatedPodFile) }),
       ...(serviceEndpoint !== undefined && { serviceEndpoint }),

@@ -33,7 +33,7 @@ for method in "fork", "spawn", "forkserver":
     with context.Pool(2) as pool, context.Manager() as manager:
         assert list(manager.list(pool.map(abs, [-1, -2]))) == [1, 2]
 print("ok")'`,
-  volumes: `ls /; touch /data/file /tmp/file; test "$(cat /etc/pod/name)" = "$HOSTNAME"`,
+  volumes: `ls /; touch /data/file /var/tmp/file; test "$(cat /etc/pod/name)" = "$HOSTNAME"`,
   denied: `
     for command in "cat /run/kruntimes/executor.sock.key" "cat /proc/1/environ" "mkdir /workspace/new"; do
       $command 2>&1 | grep "Permission denied"

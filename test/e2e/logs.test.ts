@@ -112,7 +112,7 @@ async function reader(name: string, names: readonly string[], home = namespace.n
 test("a credential with only get on the named runs/log gets a snapshot through krt and follows a still running Run", async () => {
   const client = adminClient();
   await finished(client, await client.of(runs).create(bashRun(namespace.name, "done", "echo all of it")));
-  const script = "echo begun; while [ ! -e /tmp/go ]; do sleep 0.1; done; echo ended";
+  const script = "echo begun; while [ ! -e /var/tmp/go ]; do sleep 0.1; done; echo ended";
   const running = await client.of(runs).create(bashRun(namespace.name, "goes-on", script));
   await until(client, runs, running.metadata, ({ status }) => status?.phase === "Running");
   const token = await reader("only-logs", ["done", "goes-on"]);
@@ -124,7 +124,7 @@ test("a credential with only get on the named runs/log gets a snapshot through k
   const followed = await krt.run(["logs", "-f", "goes-on", ...flags], (printed) => {
     // The output arrives before the Run ends.
     if (printed === "begun\n")
-      go ??= kubectl(["exec", "-n", namespace.name, pod, "-c", "runtime", "--", "touch", "/tmp/go"]);
+      go ??= kubectl(["exec", "-n", namespace.name, pod, "-c", "runtime", "--", "touch", "/var/tmp/go"]);
   });
   await go;
   expect(followed).toEqual({ code: 0, stdout: "begun\nended\n", stderr: "" });
@@ -259,7 +259,7 @@ test("output passes through the container runtime and node unchanged: 2 MiB line
 test("killing the agent while a Run is followed loses and duplicates nothing", async () => {
   const client = adminClient();
   const script =
-    "for n in $(seq 1 60); do echo line $n; while [ $n = 40 -a ! -e /tmp/killed ]; do sleep 0.1; done; sleep 0.05; done";
+    "for n in $(seq 1 60); do echo line $n; while [ $n = 40 -a ! -e /var/tmp/killed ]; do sleep 0.1; done; sleep 0.05; done";
   const run = await client.of(runs).create(bashRun(namespace.name, "agent-dies", script));
   const restarts = async () => {
     const { status } = await client.of(pods).get({ name: pod, namespace: namespace.name });
@@ -276,7 +276,7 @@ test("killing the agent while a Run is followed loses and duplicates nothing", a
       // Kills every process except the container's PID 1, which exits with the agent. The image has only a shell.
       const kill = "kill -9 -1";
       killed = attempt("kubectl", ["exec", "-n", namespace.name, pod, "-c", "runtimed", "--", "sh", "-c", kill]);
-      killed = killed.then(() => inPod({ namespace: namespace.name, name: pod }, "touch /tmp/killed"));
+      killed = killed.then(() => inPod({ namespace: namespace.name, name: pod }, "touch /var/tmp/killed"));
     }
   }
 
@@ -383,13 +383,13 @@ test("a second release is rejected with a clear message, but accepted without th
 
 test("each line reaches the client before the program prints the next", async () => {
   const client = adminClient();
-  const ticks = "for n in 1 2 3; do echo $n; until [ -e /tmp/seen-$n ]; do sleep 0.05; done; done";
+  const ticks = "for n in 1 2 3; do echo $n; until [ -e /var/tmp/seen-$n ]; do sleep 0.05; done; done";
   const { metadata } = await client.of(runs).create(bashRun(namespace.name, "ticks", ticks));
   const received: string[] = [];
   for await (const { message } of await logsOf(client).getLogs(namespace.name, "ticks", { follow: true }).stream()) {
     received.push(message);
     const name = (await client.of(runs).get(metadata)).status?.assignedPod ?? "";
-    await inPod({ namespace: namespace.name, name }, `touch /tmp/seen-${message}`);
+    await inPod({ namespace: namespace.name, name }, `touch /var/tmp/seen-${message}`);
   }
 
   expect(received).toEqual(["1", "2", "3"]);

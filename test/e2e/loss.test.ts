@@ -26,7 +26,7 @@ test("a crashed agent resumes the running attempt without starting it again", as
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
   const name = pod?.metadata.name ?? "";
   // A file outside the Run's directory counts the starts.
-  const script = `echo start >>/tmp/starts; ${held}; echo "starts=$(wc -l </tmp/starts)" >>"$KRUNTIME_OUTPUTS"`;
+  const script = `echo start >>/var/tmp/starts; ${held}; echo "starts=$(wc -l </var/tmp/starts)" >>"$KRUNTIME_OUTPUTS"`;
   const run = await client.of(runs).create(bashRun(namespace.name, "long", script));
   await running(client, run.metadata);
   await crash({ namespace: namespace.name, name }, "runtimed");

@@ -107,7 +107,7 @@ test.concurrent("a nearly full Pod keeps a user's workspace, and starts only the
   const workspace = { name: "data" };
   await client.of(persistentWorkspaces).create({ metadata: { ...workspace, namespace }, spec: { runtime: "bash" } });
   // Little space is left, because the kubelet can add an old measurement of the job's file to a new measurement of
-  // /tmp. The executor's budget is 540 MiB, so the Pod is nearly full at 486 MiB.
+  // /var/tmp. The executor's budget is 540 MiB, so the Pod is nearly full at 486 MiB.
   const keep = "fallocate -l $((476 - $(du -sm /kruntimes | cut -f1)))M kept";
   expect(await statusOf(namespace, "keep", keep, { workspace })).toMatchObject(succeeded);
 
@@ -115,12 +115,12 @@ test.concurrent("a nearly full Pod keeps a user's workspace, and starts only the
   expect((await jobEnd())?.steps).toMatchObject([{ reason: "DiskPressure" }, { phase: "Succeeded" }]);
 
   // This Run can start only because the job's files were removed. Its own file outlives it.
-  expect((await statusOf(namespace, "tmp", fill("/tmp/big", 10)))?.message).toContain(
+  expect((await statusOf(namespace, "tmp", fill("/var/tmp/big", 10)))?.message).toContain(
     "the Pod's ephemeral storage is nearly full",
   );
-  const waiting = await client.of(runs).create(bashRun(namespace, "waiting", "test ! -e /tmp/big"));
+  const waiting = await client.of(runs).create(bashRun(namespace, "waiting", "test ! -e /var/tmp/big"));
   await until(client, pods, pod.metadata, (live) => !isReady(live));
-  expect(await statusOf(namespace, "clean", "test -s kept && rm /tmp/big", { workspace })).toMatchObject(succeeded);
+  expect(await statusOf(namespace, "clean", "test -s kept && rm /var/tmp/big", { workspace })).toMatchObject(succeeded);
   expect((await finished(client, waiting)).status).toMatchObject(succeeded);
 });
 

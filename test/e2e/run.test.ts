@@ -28,8 +28,8 @@ test("a program of a Run finds no token and cannot speak to the API server", asy
   await readyRuntime(client, bashRuntime(namespace.name));
   const script = [
     'test ! -e /var/run/secrets/kubernetes.io/serviceaccount/token || { echo "there is a token"; exit 1; }',
-    'curl -sk "https://$KUBERNETES_SERVICE_HOST/apis/kruntimes.io/v1alpha1/runs" -o /tmp/answer -w "%{http_code}"',
-    "grep -q system:anonymous /tmp/answer",
+    'curl -sk "https://$KUBERNETES_SERVICE_HOST/apis/kruntimes.io/v1alpha1/runs" -o answer -w "%{http_code}"',
+    "grep -q system:anonymous answer",
     // It cannot read the agent's memory or files either, because it has a separate process namespace and root.
     "! grep -ls [r]untimed /proc/*/cmdline",
   ].join("\n");

@@ -63,7 +63,7 @@ test.runIf(ownCluster)(
     });
 
     // The brackets keep the script from matching itself.
-    const search = `grep -rlsa '${keys.AWS_SECRET_ACCESS_KEY.replace(/^./, "[$&]")}' /proc/*/environ /proc/*/cmdline /run /workspace /artifacts /tmp`;
+    const search = `grep -rlsa '${keys.AWS_SECRET_ACCESS_KEY.replace(/^./, "[$&]")}' /proc/*/environ /proc/*/cmdline /run /workspace /artifacts /var/tmp`;
     const script = `${search}; echo searched | tee $KRUNTIME_ARTIFACTS_DIR/a`;
     const { status } = await finished(client, await client.of(runs).create(bashRun(namespace, "look", script)));
     const pod = { namespace, name: status?.assignedPod ?? "" };

@@ -1,10 +1,18 @@
-/** Jobs do not meet in /tmp, on a Runtime that has no setting for it. */
+/** Jobs, tasks and Batches do not meet in /tmp, on a Runtime that has no setting for it. */
 import { expect, test } from "vitest";
-import { workflowRuns } from "#api/resources.ts";
+import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { landlockAbis } from "#api/runtimes/confinement.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { landlockAbi } from "#runtime/testing/landlock.ts";
-import { bashRuntime, installPlatform, podSpec, readyRuntime, small } from "#test/cluster/platform.ts";
+import {
+  bashRun,
+  bashRuntime,
+  finished,
+  installPlatform,
+  podSpec,
+  readyRuntime,
+  small,
+} from "#test/cluster/platform.ts";
 import { adminClient, image, testNamespace, until } from "#test/cluster/support.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 
@@ -28,7 +36,9 @@ const jobs = {
   },
 };
 
-test.runIf(ownCluster && landlockAbi >= landlockAbis.files)("each job gets its own data or an error", async () => {
+const hasLandlock = ownCluster && landlockAbi >= landlockAbis.files;
+
+test.runIf(hasLandlock)("each job gets its own data or an error", async () => {
   await installPlatform();
   const client = adminClient();
   await using own = await testNamespace("tmp");
@@ -56,4 +66,36 @@ test.runIf(ownCluster && landlockAbi >= landlockAbis.files)("each job gets its o
     service: { phase: "Succeeded" },
     hidden: { phase: "Failed", steps: [{ message: expect.stringContaining("/tmp/orders: Permission denied") }] },
   });
+});
+
+test.runIf(hasLandlock)("each task and each chunk gets its own data or an error", async () => {
+  await installPlatform();
+  const client = adminClient();
+  await using own = await testNamespace("tmp-tasks");
+  const namespace = own.name;
+  const [pod] = await readyRuntime(client, bashRuntime(namespace));
+  const statusOf = async (name: string, script: string) =>
+    (await finished(client, await client.of(runs).create(bashRun(namespace, name, script)))).status;
+  const batchOf = async (name: string, inline: string) => {
+    const spec = { runtime: "bash", completions: 2, parallelism: 2, source: { inline } };
+    const { metadata } = await client.of(batches).create({ metadata: { namespace, name }, spec });
+    return (await until(client, batches, metadata, ({ status }) => status?.completionTime !== undefined)).status;
+  };
+
+  const named = "test ! -e /tmp/orders && echo data > /tmp/orders";
+  const hidden = "name=tmp; echo data > /$name/orders";
+  for (const name of ["first", "second"]) expect(await statusOf(name, named)).toMatchObject({ phase: "Succeeded" });
+  expect(await statusOf("hidden", hidden)).toMatchObject({
+    phase: "Failed",
+    message: expect.stringContaining("/tmp/orders: Permission denied"),
+  });
+  // Chromium adds 46 bytes for its socket.
+  expect(await statusOf("allowed", 'touch "$TMPDIR/orders" && test ${#TMPDIR} -le 61')).toMatchObject({
+    phase: "Succeeded",
+    assignedPod: pod?.metadata.name,
+  });
+
+  const keepsItem = 'echo $1 > /tmp/item && test "$(cat /tmp/item)" = $1';
+  expect(await batchOf("named", keepsItem)).toMatchObject({ phase: "Succeeded" });
+  expect(await batchOf("hidden", hidden)).toMatchObject({ phase: "Failed", failed: 2 });
 });

@@ -79,6 +79,7 @@ export const lookups = (overrides: Partial<Lookups>): Lookups => ({
   workflowPage: async () => ({ items: [], metadata: {} }),
   archivedRun: unexpected("an archived run"),
   snapshot: unexpected("a ControllerRevision"),
+  recentRuntime: overrides.runtime ?? unexpected("a Runtime"),
   recentWorkspace: overrides.workspace ?? unexpected("a workspace"),
   recentWorkflowRun: overrides.workflowRun ?? unexpected("a WorkflowRun"),
   artifactLosses: async () => ({ losses: [], isComplete: true }),

@@ -1,9 +1,6 @@
+import { textNamesTmp } from "#api/runs/tmp.ts";
 import type { JobPlan, WorkflowPlan } from "../plan.ts";
 
-/** Matches the path /tmp, but not `build/tmp`, `$HOME/tmp` or the unused default of `${TMPDIR:-/tmp}`. */
-const tmpPath = /(?<![\w.~*)}]|TMPDIR:?-)\/tmp(?![\w.-])/;
-
-const commentLines = /^\s*(#|\/\/).*/gm;
 /** These keys hold text for people. */
 const labelKeys = new Set(["name", "firstLine", "description", "message", "run-name"]);
 
@@ -21,7 +18,7 @@ export function namesTmp(job: JobPlan, { env, inputs, github }: WorkflowPlan): b
 }
 
 function containsTmp(value: unknown): boolean {
-  if (typeof value === "string") return tmpPath.test(value.replace(commentLines, ""));
+  if (typeof value === "string") return textNamesTmp(value);
   if (typeof value !== "object" || value === null) return false;
   if (value instanceof Map) return value.values().some(containsTmp);
   return Object.entries(value).some(([key, member]) => !labelKeys.has(key) && containsTmp(member));

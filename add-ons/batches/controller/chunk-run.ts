@@ -9,6 +9,7 @@ import { annotations, apiVersion, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { chunkName } from "#api/names.ts";
 import { batches } from "#api/resources.ts";
+import { needsOwnTmp } from "#api/runs/tmp.ts";
 import { groupsAnnotation, inheritedGroups } from "#api/workflows/concurrency-groups.ts";
 import { rangesOf } from "#util/index-set.ts";
 
@@ -19,6 +20,8 @@ interface ChunkSettings {
   readonly sliceMs: number;
   readonly failed: number;
   readonly store?: string | undefined;
+  /** Whether the chunk gets an isolated Pod if its program names /tmp. */
+  readonly protectsTmp?: boolean | undefined;
   /** Set if the chunk combines the results in this ledger. */
   readonly combines?: Ledger | undefined;
   /** Set if the chunk copies these results of an earlier Batch. */
@@ -37,11 +40,12 @@ const pick = <T extends object, K extends keyof T>(object: T, ...keys: readonly 
  */
 export function buildChunk(
   { metadata, spec }: Batch,
-  { spec: { server } }: Runtime,
-  { attempt, sliceMs, failed, store, combines, copies }: ChunkSettings,
+  { spec: runtime }: Runtime,
+  { attempt, sliceMs, failed, store, protectsTmp, combines, copies }: ChunkSettings,
 ): (chunk: Chunk) => NewChunk {
   const { name, uid, namespace = "" } = metadata;
   const { source, handler, maxFailedIndexes } = spec;
+  const { server } = runtime;
   const items = combines || copies ? undefined : spec.items;
   const combine = combines && {
     completions: completionsOf(spec),
@@ -65,6 +69,10 @@ export function buildChunk(
       ...(isScript && { interpreter: server?.command ?? interpreters[server?.interpreter ?? "bash"] }),
       ...(maxFailedIndexes !== undefined && { maxFailed: Math.max(0, maxFailedIndexes - failed) }),
     };
+    const runSpec = {
+      ...pick(spec, "runtime", "source", "env", "artifactInputs", "install", "resources", "priority"),
+      mode: { task: { ...pick(spec, "args", "entrypoint"), chunk } },
+    };
     return {
       metadata: {
         name: chunkName(metadata, number),
@@ -79,10 +87,7 @@ export function buildChunk(
         },
         ownerReferences: [{ apiVersion, kind: batches.kind, name, uid, controller: true }],
       },
-      spec: {
-        ...pick(spec, "runtime", "source", "env", "artifactInputs", "install", "resources", "priority"),
-        mode: { task: { ...pick(spec, "args", "entrypoint"), chunk } },
-      },
+      spec: { ...runSpec, ...(protectsTmp && needsOwnTmp(runSpec, runtime) && { isolation: "Pod" }) },
     };
   };
 }

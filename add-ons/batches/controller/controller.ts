@@ -30,8 +30,10 @@ import { type Effect, step } from "./step.ts";
  * Only the pass that adds a chunk to the ledger tries to create its Run, and only once. If the Run is missing later,
  * its items get a new chunk. Two Runs therefore never share a number, so a Run that was given up cannot overwrite
  * recorded results.
+ *
+ * @param hasContainers false on a local cluster
  */
-export function createBatchController(deps: ControllerDeps, informers: Informers): Controller {
+export function createBatchController(deps: ControllerDeps, informers: Informers, hasContainers = false): Controller {
   const { client, clock } = deps;
   const resyncKeys = () => keysOf(informers.batches, (batch) => !isBatchDone(batch));
   const controller = createController({ name: "batch", reconcile, resyncKeys, workers: 4, ...deps });
@@ -100,7 +102,7 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
       attempts: continued?.name === batch.metadata.name ? continued.attempt : undefined,
     };
     const earlier = await readEarlierBatch(deps, batch, parent);
-    return { batch, runtime, runs: found, absent, earlier, ...(workflow && { workflow }) };
+    return { batch, runtime, runs: found, absent, earlier, hasContainers, ...(workflow && { workflow }) };
   }
 
   /** Choosing a store and stopping because it has changed are final, so these decisions do not rely on the cache. */

@@ -18,6 +18,8 @@ export interface ObservedState {
   /** The Batch whose successful items this Batch keeps, until the ledger has recorded them. */
   readonly earlier?: EarlierBatch | undefined;
   readonly runtime: Runtime | undefined;
+  /** False on a local cluster. */
+  readonly hasContainers?: boolean;
   /** The Runs of the Batch, by the number of their chunk. */
   readonly runs: ReadonlyMap<number, Run>;
   /** The active chunks that have no Run. */

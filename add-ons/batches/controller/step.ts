@@ -72,6 +72,7 @@ export function step(found: ObservedState, time: ReconcileTimer): Decision<Batch
       sliceMs: timeSliceMs(before, elapsedMs),
       failed: sizeOf(ledger.failed),
       store: resultStoreOf(ledger),
+      protectsTmp: observed.hasContainers && storeWork === undefined,
       combines: storeWork === "Combine" ? ledger : undefined,
       copies: storeWork === "Copy" ? ledger.kept : undefined,
     });

@@ -3,7 +3,6 @@ import { posix } from "node:path";
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import { retentionDirectory } from "#api/artifacts/retention.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { annotations } from "#api/labels.ts";
 import { explainExitCode } from "#api/logs/exit-message.ts";
 import { limitAmounts } from "#api/runs/limits.ts";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
@@ -26,6 +25,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { parseTime } from "#util/time.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
+import { deniesTmp } from "../tasks/denied-tmp.ts";
 import type { Attempt } from "./attempt.ts";
 import { lastTermination } from "./last-termination.ts";
 import type { PreparedAttempt } from "./prepare.ts";
@@ -55,7 +55,7 @@ export function executeRequest(
     ...(script === undefined ? {} : { script }),
     args: run.spec.mode?.task?.args ?? [],
     allowedPaths: ownPaths,
-    ...(run.metadata.annotations?.[annotations.denyTmp] === "true" && { deniesTmp: true }),
+    ...(deniesTmp(deps, run) && { deniesTmp: true }),
     limits: {
       ...limitAmounts(run.spec.resources?.limits),
       directories: run.spec.isolation === "Pod" ? [deps.files.realRoot] : ownPaths,

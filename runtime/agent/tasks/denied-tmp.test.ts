@@ -1,5 +1,22 @@
 import { expect, test } from "vitest";
-import { deniedTmpAdvice } from "./denied-tmp.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import type { NewMeta } from "#api/meta.ts";
+import { deniedTmpAdvice, deniesTmp } from "./denied-tmp.ts";
+
+const step = { labels: { [labels.job]: "build" } };
+
+test.each<[string, Partial<NewMeta>, Partial<RunSpec>, boolean]>([
+  ["a task", {}, {}, true],
+  ["a step", { ...step, annotations: { [annotations.denyTmp]: "true" } }, {}, true],
+  ["a step of 0.6.0", step, {}, false],
+  ["a session", {}, { mode: { session: {} } }, false],
+  ["a function", {}, { mode: { function: { handler: "main.handle" } } }, false],
+])("whether %s is denied /tmp on a shared Pod", (_, metadata, spec, isDenied) => {
+  const run = { metadata: { name: "a", namespace: "n", uid: "u", ...metadata }, spec: { runtime: "bash", ...spec } };
+  expect(deniesTmp({ protectsTmp: true }, run)).toBe(isDenied);
+  expect(deniesTmp({ protectsTmp: false }, run)).toBe(false);
+});
 
 test.each([
   "export.sh: line 2: /tmp/orders: Permission denied",

@@ -1,9 +1,23 @@
+import type { Run } from "#api/kinds/run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { modeOf } from "#api/runs/spec.ts";
+import type { AgentDeps } from "../deps.ts";
+
+/** Whether a Run must not use the files in /tmp. The code of sessions and functions expects /tmp to be writable. */
+export function deniesTmp({ protectsTmp }: Pick<AgentDeps, "protectsTmp">, { metadata, spec }: Run): boolean {
+  if (!protectsTmp || modeOf(spec) !== "task") return false;
+
+  // Rolling upgrade from 0.6.0: a job that names /tmp may have started on a shared Pod. Its steps lack the annotation.
+  const isStep = metadata.labels?.[labels.job] !== undefined;
+  return !isStep || metadata.annotations?.[annotations.denyTmp] === "true";
+}
+
 /** The links in `/tmp/krt-*` lead to a GitHub job's own files. tmpfile(3) always uses /tmp. */
 const tmpPath = /(?<![\w.])\/tmp(?![\w.-]|\/krt-)|\btmpfile\b/;
 const denial = /denied|EACCES|not (create|open|write)|unable to/i;
 
-/** Returns advice if a step's output shows that the step was denied access to /tmp. */
+/** Returns advice if a program's output shows that the program was denied access to /tmp. */
 export function deniedTmpAdvice(output: string): string | undefined {
   if (!output.split("\n").some((line) => tmpPath.test(line) && denial.test(line))) return undefined;
-  return "Jobs that share a Pod cannot use files in /tmp, because they would overwrite each other's data. Write to $TMPDIR instead, or set `isolation: Pod` on the job to give it a private /tmp.";
+  return "Tasks and jobs that share a Pod cannot use files in /tmp, because they would overwrite each other's data. Write to $TMPDIR instead, or get a private /tmp with `isolation: Pod` or --isolated.";
 }

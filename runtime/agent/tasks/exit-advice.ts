@@ -1,13 +1,12 @@
 /** Adds hints and warnings to the log of a task that has exited. */
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
-import { annotations } from "#api/labels.ts";
 import { hintPrefix, machineWarningPrefix } from "#api/logs/advice.ts";
 import type { ExecutionExit } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { missingGitDataAdvice } from "#runtime/source/missing-git-data.ts";
 import { parseTime } from "#util/time.ts";
 import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
-import { deniedTmpAdvice } from "./denied-tmp.ts";
+import { deniedTmpAdvice, deniesTmp } from "./denied-tmp.ts";
 import { missingName } from "./missing-name.ts";
 
 const maxNamedPackages = 5;
@@ -23,13 +22,13 @@ export async function adviseOnExit(
 
   // A script that ignores a denied write to /tmp can exit with 0.
   const hint =
-    tmpHint(attempt, log) ??
+    tmpHint(context, attempt, log) ??
     (exitCode === 0 ? undefined : (missingHint(attempt, log) ?? (await gitHint(context, attempt, log))));
   if (hint !== undefined) await log.system(hintPrefix + hint);
 }
 
-function tmpHint({ run }: Attempt, log: RunLog): string | undefined {
-  return run.metadata.annotations?.[annotations.denyTmp] === "true" ? deniedTmpAdvice(log.recentOutput()) : undefined;
+function tmpHint({ deps }: AttemptEffectDeps, { run }: Attempt, log: RunLog): string | undefined {
+  return deniesTmp(deps, run) ? deniedTmpAdvice(log.recentOutput()) : undefined;
 }
 
 function missingHint({ missingCommandAdvice }: Attempt, log: RunLog): string | undefined {

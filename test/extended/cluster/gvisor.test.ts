@@ -185,8 +185,8 @@ test("Python, JavaScript and shell functions handle calls, also after the agent 
   };
   // The image has no Node.js, so the JavaScript function borrows the executor's copy.
   const node = 'exec /kruntimes/lib/ld.so --library-path /kruntimes/lib /kruntimes/node "$@"';
-  await succeeded(namespace, "node", `printf '#!/bin/sh\\n%s' '${node}' > /tmp/node; chmod +x /tmp/node`);
-  const env = [{ name: "PATH", value: "/tmp:/usr/local/bin:/usr/bin:/bin" }];
+  await succeeded(namespace, "node", `printf '#!/bin/sh\\n%s' '${node}' > /var/tmp/node; chmod +x /var/tmp/node`);
+  const env = [{ name: "PATH", value: "/var/tmp:/usr/local/bin:/usr/bin:/bin" }];
   for (const [name, inline] of Object.entries(handlers)) {
     const source = { inlinePath: `greet.${name}`, inline };
     const spec = { source, env, mode: { function: { handler: "greet.handle" } } };

@@ -164,9 +164,9 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
     await k("create role tokens --verb=create --resource=serviceaccounts/token --resource-name=deployer");
     await k(`create rolebinding tokens --role=tokens --serviceaccount=${namespace}:runtime-bash`);
     await using shell = await openShell();
-    const copy = `exec -i ${pod?.metadata.name} -c runtime -- sh -c 'cat > /tmp/kubectl && chmod +x /tmp/kubectl'`;
+    const copy = `exec -i ${pod?.metadata.name} -c runtime -- sh -c 'cat > /var/tmp/kubectl && chmod +x /var/tmp/kubectl'`;
     await shell.run(`kubectl -n ${namespace} ${copy} < "$(command -v kubectl)"`);
-    const whoami = "/tmp/kubectl auth whoami -o jsonpath='user={.status.userInfo.username}' > $KRUNTIME_OUTPUTS";
+    const whoami = "/var/tmp/kubectl auth whoami -o jsonpath='user={.status.userInfo.username}' > $KRUNTIME_OUTPUTS";
     const user = `system:serviceaccount:${namespace}:deployer`;
     expect(await run("kubectl", `${whoami}; echo "token $(cat $KRUNTIME_IDENTITY_DIR/token)."`)).toMatchObject({
       outputs: { user },
@@ -184,9 +184,9 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
       .of(runs)
       .create({ metadata: { name: "box", namespace }, spec: { runtime: "bash", mode: { session: {} }, identity: {} } });
     await k("wait run/box --for=jsonpath={.status.phase}=Ready --timeout=2m");
-    expect(await shell.run(`krt -n ${namespace} session exec box -- /tmp/kubectl auth whoami`)).toContain(user);
+    expect(await shell.run(`krt -n ${namespace} session exec box -- /var/tmp/kubectl auth whoami`)).toContain(user);
 
-    const inline = 'handle() { echo "token $(cat $KRUNTIME_IDENTITY_DIR/token)." >&2; /tmp/kubectl auth whoami; }';
+    const inline = 'handle() { echo "token $(cat $KRUNTIME_IDENTITY_DIR/token)." >&2; /var/tmp/kubectl auth whoami; }';
     const handler = { source: { inline, inlinePath: "main.sh" }, mode: { function: { handler: "main.handle" } } };
     await admin
       .of(runs)

@@ -75,6 +75,7 @@ export class AgentFixture {
   identity = pod;
   hasStore = true;
   savesWorkspaces = false;
+  protectsTmp = false;
   runtimeUid = "runtime-uid";
   /** The endpoint at which the next agent serves sessions and functions. */
   serviceEndpoint: Promise<RunEndpoint> = Promise.resolve({ protocol: "HTTP", url: "unix:/services" });
@@ -131,6 +132,7 @@ export class AgentFixture {
       trees: memoryTrees(guarded("files", this.files)),
       store: this.hasStore ? guarded("store", this.store) : undefined,
       savedWorkspaces: this.savesWorkspaces ? this.store.workspaces : undefined,
+      protectsTmp: this.protectsTmp,
       git: this.git,
       references: guarded("references", this.references),
       issuer: this.issuer,

@@ -1395,7 +1395,7 @@ spec:
                                     - type: integer
                                     - type: string
                         isolation:
-                          description: Set this to `Pod` to give the Run an isolated Pod. The working directory is then `/krt-data/runs/UID`, and `/workspace` is a directory on the same volume. If not set, the Run shares a Pod with other Runs as capacity allows.
+                          description: Set this to `Pod` to give the Run an isolated Pod. The working directory is then `/krt-data/runs/UID`, and `/workspace` is a directory on the same volume. If not set, the Run shares a Pod with other Runs as capacity allows. On Kubernetes, the default for a task that names `/tmp` is `Pod`.
                           type: string
                           enum:
                             - Pod
