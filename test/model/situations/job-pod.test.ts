@@ -227,14 +227,14 @@ testCombinations(
     isolation: [undefined, "None"],
     pod: namesOf(podSpecs),
     limit: ["default", "none"],
-    confinement: ["BestEffort", "Disabled"],
+    confinement: [undefined, "Disabled"],
     hasContainers: booleans,
   },
   ({ path, isolation, pod, limit, confinement, hasContainers }) => {
     const [declared] = services["the same port"];
     const build: JobSpec = { ...plain, env: { OUT: path }, services: declared, ...(isolation && { isolation }) };
     const runtime = runtimeWith({
-      confinement,
+      ...(confinement && { confinement }),
       template: { spec: podSpecs[pod] },
       ...(limit === "none" && { isolatedPods: { max: 0 } }),
     });
