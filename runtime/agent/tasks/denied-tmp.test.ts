@@ -1,15 +1,18 @@
 import { expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
-import { annotations, labels } from "#api/labels.ts";
+import { annotations } from "#api/labels.ts";
 import type { NewMeta } from "#api/meta.ts";
 import { deniedTmpAdvice, deniesTmp } from "./denied-tmp.ts";
 
-const step = { labels: { [labels.job]: "build" } };
+const step = { ownerReferences: [{ apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun", name: "w", uid: "w" }] };
+const shared = { workspace: { name: "build" }, mode: { task: { shared: {} } } };
 
 test.each<[string, Partial<NewMeta>, Partial<RunSpec>, boolean]>([
   ["a task", {}, {}, true],
-  ["a step", { ...step, annotations: { [annotations.denyTmp]: "true" } }, {}, true],
-  ["a step of 0.6.0", step, {}, false],
+  ["a step", { ...step, annotations: { [annotations.denyTmp]: "true" } }, shared, true],
+  ["a step of 0.6.0", step, shared, false],
+  ["a task that shares a workspace", {}, shared, true],
+  ["a chunk", step, {}, true],
   ["a session", {}, { mode: { session: {} } }, false],
   ["a function", {}, { mode: { function: { handler: "main.handle" } } }, false],
 ])("whether %s is denied /tmp on a shared Pod", (_, metadata, spec, isDenied) => {

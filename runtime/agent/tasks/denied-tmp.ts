@@ -1,15 +1,17 @@
 import type { Run } from "#api/kinds/run.ts";
-import { annotations, labels } from "#api/labels.ts";
+import { annotations } from "#api/labels.ts";
 import { modeOf } from "#api/runs/spec.ts";
 import type { AgentDeps } from "../deps.ts";
+import { sharesIn } from "../sharing/background.ts";
 
 /** Whether a Run must not use the files in /tmp. The code of sessions and functions expects /tmp to be writable. */
-export function deniesTmp({ protectsTmp }: Pick<AgentDeps, "protectsTmp">, { metadata, spec }: Run): boolean {
+export function deniesTmp({ protectsTmp }: Pick<AgentDeps, "protectsTmp">, run: Run): boolean {
+  const { metadata, spec } = run;
   if (!protectsTmp || modeOf(spec) !== "task") return false;
 
-  // Rolling upgrade from 0.6.0: a job that names /tmp may have started on a shared Pod. Its steps lack the annotation.
-  const isStep = metadata.labels?.[labels.job] !== undefined;
-  return !isStep || metadata.annotations?.[annotations.denyTmp] === "true";
+  // Rolling upgrade from 0.6.0: earlier Runs of the same owner may have used /tmp on a shared Pod, so the owner decides.
+  const ownerDecides = sharesIn(run) !== undefined && metadata.ownerReferences !== undefined;
+  return !ownerDecides || metadata.annotations?.[annotations.denyTmp] === "true";
 }
 
 /** The links in `/tmp/krt-*` lead to a GitHub job's own files. tmpfile(3) always uses /tmp. */
