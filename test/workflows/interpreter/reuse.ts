@@ -163,10 +163,11 @@ function adopt(current: Version, earlier: EarlierRun, applied: Set<string>): str
 
 /** The workspace and the child run stay with the earlier run. */
 function adopted(result: JobResult, earlier: EarlierRun, hasWarning: boolean): JobResult {
-  const { called: _called, workspace: _workspace, instances, ...kept } = result;
+  const { called, workspace: _workspace, instances, ...kept } = result;
   return {
     ...kept,
     ...(instances && { instances: instances.map((instance) => adopted(instance, earlier, hasWarning)) }),
+    ...(called && { hasLostChild: true }),
     origin: result.origin ?? earlier.number,
     runAttempt: 1,
     hasWarning,
