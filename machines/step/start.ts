@@ -13,7 +13,7 @@ export interface StepStartFacts extends IfResult, Required<CleanupFacts> {
   readonly isSuspended: boolean;
   /** The parent has to end, and is notified later in this reconcile. */
   readonly isAboutToEnd: boolean;
-  /** A later step would start. Reported only to a step with a status function whose parent is about to end. */
+  /** A later step would not be skipped. Reported only to a step with a status function whose parent is about to end. */
   readonly hasLaterWork?: true;
   readonly isGate: boolean;
   /** The first earlier step that did not succeed. */
@@ -31,13 +31,13 @@ export const stepStartGuards = {
   ...ifGuards,
   /**
    * The job is not running steps, the run is suspended, or the parent is about to end. In the last case, steps are not
-   * held if none of them would run, so that a job that is effectively done keeps its own result.
+   * held if all of them would be skipped, so that a job that is effectively done keeps its own result.
    */
   jobIsHeldOrEnding: (_: unknown, event: StepStartFacts) =>
     (event.job.phase !== "Running" && event.job.phase !== "Stopping") ||
     (event.stopping.length > 0 && !isCleanupAllowed(event)) ||
     event.isSuspended ||
-    (event.isAboutToEnd && (event.value === true || event.hasLaterWork === true) && !isExcludedFromCleanup(event)),
+    (event.isAboutToEnd && (event.value !== false || event.hasLaterWork === true) && !isExcludedFromCleanup(event)),
   /**
    * The job is stopping, and the step is a gate, its `if` has no status function, or its time for cleanup has run out.
    */

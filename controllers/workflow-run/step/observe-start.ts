@@ -37,7 +37,7 @@ export function observeStart(context: StepContext): StepStartFacts {
     job: { phase, ...(reason !== undefined && { reason }), message: clip(message, shortMessage) },
     stopping,
     isAboutToEnd: isEnding,
-    ...(laterSteps.map(evaluate).some((later) => later.ok && later.holds) && { hasLaterWork: true }),
+    ...(laterSteps.map(evaluate).some((later) => !later.ok || later.holds) && { hasLaterWork: true }),
     isSuspended: context.isSuspended,
     isGate: stepKind(step.work).node === "Gate",
     now: context.now,
