@@ -1,4 +1,5 @@
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -89,7 +90,7 @@ class WorkflowActionFixture implements Fixture {
     isNested,
     lostWorkflow,
     hasShell,
-    isContinued,
+    continuedBy,
     workflow: definition = workflow,
   }: RequestCase): Promise<void> {
     const { plane } = this;
@@ -110,9 +111,14 @@ class WorkflowActionFixture implements Fixture {
       await plane.create(runs, session);
     }
 
-    if (isContinued) {
+    if (continuedBy === "a live run") {
       const reuse = { name: "ci", uid: run.metadata.uid };
       await plane.create(workflowRuns, { metadata: { name: "later", namespace }, spec: { ...spec, reuse } });
+    } else if (continuedBy === "a deleted run") {
+      const records = JSON.stringify([{ name: "later", uid: "later", trial: false, continues: run.metadata.uid }]);
+      await plane.client
+        .of(workflowRuns)
+        .patch(metadata, { metadata: { annotations: { [annotations.continuedBy]: records } } });
     }
 
     if (lostWorkflow || isNested) return;

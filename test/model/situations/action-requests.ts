@@ -59,8 +59,8 @@ export interface RequestCase {
   readonly workflow?: WorkflowSpec;
   readonly isNested?: true;
   readonly lostWorkflow?: true;
-  /** A run named `later` has reused the run. */
-  readonly isContinued?: true;
+  /** A run named `later` has reused the run. It can be deleted by now. */
+  readonly continuedBy?: "a live run" | "a deleted run";
   /** The job `make` has the objects of {@link shellIn}. */
   readonly hasShell?: true;
   /** The facts that must be reported after REQUEST_SEEN. A planned attempt has no later events by default. */
@@ -188,6 +188,7 @@ function supplying(job: Skip["selected"][number], rejection: string): RequestCas
 
 const script = { "runs-on": "bash", steps: [{ run: "true" }] };
 const continuation = "WorkflowRun later (Pending) has already continued this run";
+const deletedContinuation = "WorkflowRun later (no longer in the cluster) has already continued this run";
 const invalidOutputs = 'job use has no output "no" (available outputs: none)';
 const skippedArtifact =
   'step "one" of job "use" needs artifact "dist" from job "make", but a skipped job has no artifacts';
@@ -325,9 +326,16 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
   "a Retry of a run that was continued": {
     status: failed,
     spec: { action: "Retry" },
-    isContinued: true,
+    continuedBy: "a live run",
     reports: [retry, rerun, { ...later, continuation }],
     rejection: `${continuation}, so its work could be done twice; to continue anyway, set ignoreContinuation`,
+  },
+  "a Retry of a run whose continuation was deleted": {
+    status: failed,
+    spec: { action: "Retry" },
+    continuedBy: "a deleted run",
+    reports: [retry, rerun, { ...later, continuation: deletedContinuation }],
+    rejection: `${deletedContinuation}, so its work could be done twice; to continue anyway, set ignoreContinuation`,
   },
   "a Retry that needs work after which a cleanup job has run": {
     status: failed,

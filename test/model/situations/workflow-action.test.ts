@@ -37,12 +37,17 @@ function requestIn({
   isNested,
   lostWorkflow,
   hasShell,
-  isContinued,
+  continuedBy,
   workflow: definition = workflow,
 }: RequestCase): ActionContext {
   const compiled = compileWorkflow(definition);
   const plan = compiled.ok ? compiled.plan : expect.unreachable(JSON.stringify(compiled.errors));
   const shell = hasShell && shellIn({ metadata, spec: {} });
+  const continuation = {
+    metadata: { name: "later", uid: "later" },
+    spec: {},
+    ...(continuedBy === "a deleted run" && { isOnlyRecorded: true }),
+  };
   return planRequest(
     actionOf(spec),
     {
@@ -52,7 +57,7 @@ function requestIn({
         status,
       },
       ...(!lostWorkflow && { plan }),
-      ...(isContinued && { continuation: { metadata: { name: "later", uid: "later" }, spec: {} } }),
+      ...(continuedBy && { continuation }),
       ...(shell && { jobWorkspaces: [shell.workspace], workspaceRuns: [shell.session] }),
       now,
     },
