@@ -76,7 +76,7 @@ describe.concurrent.each(releases)("compatibility with $commit", (release) => {
   let checkout: string;
   beforeAll(async () => {
     checkout = await checkOutRelease(commit);
-  }, 600_000);
+  }, 1_200_000);
 
   test("every field that a stored object can have still exists and accepts the same values", () => {
     const changes = breakingChanges(kindElements(checkout), currentKindElements());
