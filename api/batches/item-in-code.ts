@@ -6,6 +6,9 @@ const interpreters: readonly (readonly [program: RegExp, option: RegExp])[] = [
   [/(^|\/)(node|perl|ruby)$/, /^(-[a-z]*[eE]|-p|--eval|--print)$/],
 ];
 
+/** Options such as `-o pipefail`, whose value is not the code. */
+const optionWithValue = /^([-+][a-z]*[oO]|-[WX]|--require|--import)$/;
+
 /** Returns the interpreter that the command starts, even through a program such as `env` or `timeout`, and its code. */
 function inlineCode(args: readonly string[]): { readonly command: string; readonly code: string } | undefined {
   for (const [at, name] of args.entries()) {
@@ -13,8 +16,7 @@ function inlineCode(args: readonly string[]): { readonly command: string; readon
     if (option === undefined) continue;
 
     const rest = args.slice(at + 1);
-    // `-o pipefail` is an option with a value.
-    const codeAt = rest.findIndex((arg, index) => !/^[-+]/.test(arg) && !/^[-+][a-z]*o$/.test(rest[index - 1] ?? ""));
+    const codeAt = rest.findIndex((arg, index) => !/^[-+]/.test(arg) && !optionWithValue.test(rest[index - 1] ?? ""));
     const flag = rest.slice(0, Math.max(0, codeAt)).findLast((arg) => option.test(arg));
     if (flag !== undefined) return { command: `${name} ${flag}`, code: rest[codeAt] ?? "" };
   }

@@ -9,6 +9,15 @@ const batch = (spec: Partial<BatchSpec>): Batch => ({
 
 const args = ["env", "python3", "-c", "print('{}')"];
 
+test.each([
+  ["python3", "-W", "ignore", "-c", "print('{}')"],
+  ["python3", "-X", "utf8", "-c", "print('{}')"],
+  ["node", "--require", "./setup.js", "-e", "console.log('{}')"],
+  ["bash", "-O", "extglob", "-c", "echo {}"],
+])("the value of an option does not hide the code: %s %s", (...args) => {
+  expect(validateCreate("Batch", batch({ args }))).toMatchObject([{ path: "spec.args" }]);
+});
+
 test("a new Batch cannot have {} inside the code of an interpreter", () => {
   expect(validateCreate("Batch", batch({ args }))).toMatchObject([
     { path: "spec.args", message: expect.stringContaining("{} is inside the code of python3 -c") },

@@ -44,7 +44,7 @@ test("a regular run takes precedence over a newer trial", () => {
   expect(continuationAmong(regular, later("trial", "first", { trial: {} }))).toBe(regular);
 });
 
-test("a record stands in for a deleted run, but not on a copy of the annotated run", () => {
+test("a deleted continuation is found through its record, unless the annotation was copied from another run", () => {
   const annotations = { ...continuationAnnotation(first, later("deleted", "first")) };
   const recorded = { ...first, metadata: { ...first.metadata, annotations } };
   const next: WorkflowRun = { metadata: { name: "next", uid: "next" }, spec: {} };
