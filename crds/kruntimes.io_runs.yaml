@@ -314,7 +314,7 @@ spec:
                                     minLength: 1
                                     maxLength: 253
                             maskedSecret:
-                              description: Name of a Secret whose values the agents of release 0.6.0 must mask. Later agents mask every Secret in the Runtime's `spec.secrets`.
+                              description: Used only during an upgrade or a rollback, to name a Secret that the older agents must mask. Every Secret in the Runtime's `spec.secrets` is masked without this field.
                               type: string
                               pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
@@ -604,7 +604,7 @@ spec:
                               format: int32
                               minimum: 0
                             usesFiles:
-                              description: Set only by the controller of release 0.6.0, which requires the confirmation in `status.chunk.usesFiles`.
+                              description: Set only during an upgrade, by a controller that requires the confirmation in `status.chunk.usesFiles`.
                               type: boolean
                             combine:
                               description: If set, the chunk has no items, and stores these results as artifacts.
@@ -765,7 +765,7 @@ spec:
                                     minLength: 1
                                     maxLength: 253
                             maskedSecret:
-                              description: Name of a Secret whose values the agents of release 0.6.0 must mask. Later agents mask every Secret in the Runtime's `spec.secrets`.
+                              description: Used only during an upgrade or a rollback, to name a Secret that the older agents must mask. Every Secret in the Runtime's `spec.secrets` is masked without this field.
                               type: string
                               pattern: ^(?:Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.){0}[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1

@@ -1240,7 +1240,7 @@ spec:
                   description: True once the controller has applied `spec.suspend`.
                   type: boolean
                 observedSpecShutdown:
-                  description: Set only on a stored run that `spec.shutdown` stopped, which was possible up to release 0.6.0.
+                  description: The value of `spec.shutdown` that stopped the run. It is not set on new runs.
                   type: string
                   enum:
                     - Stop
@@ -1473,7 +1473,7 @@ spec:
                         type: string
                         maxLength: 253
                     packages:
-                      description: Only runs of 0.6.0 and earlier releases have this field.
+                      description: Not set on new runs.
                       type: string
                       maxLength: 512
                     confirmed:

@@ -134,7 +134,7 @@ export const ChunkSpec = Type.Object(
     usesFiles: Type.Optional(
       Type.Boolean({
         description:
-          "Set only by the controller of release 0.6.0, which requires the confirmation in `status.chunk.usesFiles`.",
+          "Set only during an upgrade, by a controller that requires the confirmation in `status.chunk.usesFiles`.",
       }),
     ),
     combine: Type.Optional(

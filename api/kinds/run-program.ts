@@ -83,7 +83,7 @@ const sharedFields = {
   ),
   maskedSecret: Type.Optional(
     ObjectName(
-      "Name of a Secret whose values the agents of release 0.6.0 must mask. Later agents mask every Secret in the Runtime's `spec.secrets`.",
+      "Used only during an upgrade or a rollback, to name a Secret that the older agents must mask. Every Secret in the Runtime's `spec.secrets` is masked without this field.",
     ),
   ),
 };

@@ -83,9 +83,7 @@ export const ReuseStatus = Type.Object(
         maxItems: 256,
       }),
     ),
-    packages: Type.Optional(
-      Type.String({ description: "Only runs of 0.6.0 and earlier releases have this field.", maxLength: 512 }),
-    ),
+    packages: Type.Optional(Type.String({ description: "Not set on new runs.", maxLength: 512 })),
     confirmed: Type.Optional(
       Type.Boolean({
         description: "True if the reused run still had its artifacts after they were adopted. Jobs start after that.",

@@ -593,7 +593,7 @@ export const WorkflowRunStatus = Type.Object(
     ),
     observedSpecShutdown: Type.Optional(
       Enum(["Stop", "Terminate"], {
-        description: "Set only on a stored run that `spec.shutdown` stopped, which was possible up to release 0.6.0.",
+        description: "The value of `spec.shutdown` that stopped the run. It is not set on new runs.",
       }),
     ),
     appliedActions: Type.Optional(
