@@ -29,7 +29,7 @@ export const versions: Check = async (context) => {
   return [
     [...installed].every((one) => one === context.version)
       ? ok(text)
-      : warning(text, "Use the version of krt that matches the kruntimes installation."),
+      : warning(text, "Upgrade whichever is older. If you are preparing an upgrade, this is expected."),
   ];
 };
 
@@ -70,7 +70,7 @@ export const apiServices: Check = (context) =>
       if (found === undefined)
         return warning(
           `${name} is not registered, so krt cannot access ${group}`,
-          "Upgrade the Helm release with runExtensionAPI.enabled=true.",
+          `Upgrade the Helm release to version ${context.version}, with runExtensionAPI.enabled=true (the default).`,
         );
 
       const { status, reason, message } = findCondition(found.status.conditions, "Available") ?? {};
