@@ -49,7 +49,9 @@ export const CommandExit = Model("CommandExit", "How a command that you started 
     description: "The exit code. If a signal ended the command, this is 128 plus the signal number.",
   }),
   signal: Type.Optional(Text("The signal that ended the command, such as `SIGKILL`.")),
-  message: Type.Optional(Text("Explains why the command could not start, or reports that it ran out of memory.")),
+  message: Type.Optional(
+    Text("Explains why the command could not start, ran out of memory, or was denied a file in `/tmp`."),
+  ),
 });
 
 export const commands = {

@@ -1,6 +1,6 @@
 /**
  * The files that the tools read and write. The Pod's agent has a token, so it only opens the session's directories. A
- * command opens any other path, such as `/tmp/a`, with exactly the access that `run_command` has.
+ * command opens any other path, such as `/etc/hosts`, with exactly the access that `run_command` has.
  */
 import type { SessionFile } from "#api/sessions/api.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
@@ -88,7 +88,9 @@ async function runScript(session: Sandbox, script: string, args: readonly string
 
   const { exitCode, message } = await command.result;
   if (exitCode === 0) return Buffer.concat(chunks);
-  throw new OperationFailedError("FileFailed", stderr.trim() || message || `exit code ${exitCode}`);
+
+  const explanation = [stderr.trim(), message].filter(Boolean).join("\n");
+  throw new OperationFailedError("FileFailed", explanation || `exit code ${exitCode}`);
 }
 
 const kinds: Readonly<Record<string, SessionFile["kind"]>> = { "-": "File", d: "Directory", l: "Symlink" };

@@ -19,6 +19,9 @@ export interface McpServerDeps {
 
 const maxEntries = 1000;
 
+/** Models write to /tmp by habit. Some clients do not show the server's instructions, so the tools repeat this. */
+const tmpAdvice = "Keep temporary files in the sandbox directory or in $TMPDIR, because /tmp may be denied.";
+
 const textResult = (text: string, isError = false) => ({ content: [{ type: "text" as const, text }], isError });
 
 /**
@@ -28,8 +31,7 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
   const server = new McpServer(
     { name: "kruntimes", version },
     {
-      instructions:
-        "A sandbox with a shell. Files persist between commands, and are deleted when the sandbox is closed.",
+      instructions: `A sandbox with a shell. Files persist between commands, and are deleted when the sandbox is closed. ${tmpAdvice}`,
     },
   );
 
@@ -51,14 +53,16 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     }
   }
 
-  const path = z.string().describe("absolute path, or path relative to the sandbox directory");
+  const path = z
+    .string()
+    .describe("absolute path, or path relative to the sandbox directory; variables such as $TMPDIR are not expanded");
   server.registerTool(
     "run_command",
     {
       title: "Run a command",
       description:
         "Runs a command in bash, or in sh if the sandbox has no bash. Returns the exit code, standard output and standard error. " +
-        "Each call starts a new shell. To start a server, use start_process.",
+        `Each call starts a new shell. To start a server, use start_process. ${tmpAdvice}`,
       inputSchema: commandArguments,
     },
     async (toolArgs, context) => {
@@ -75,7 +79,8 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     "write_file",
     {
       title: "Write a file",
-      description: "Writes a text file, and creates any missing parent directories.",
+      description:
+        "Writes a text file, and creates any missing parent directories. Prefer a relative path, because /tmp may be denied.",
       inputSchema: z.object({
         path,
         content: z.string(),

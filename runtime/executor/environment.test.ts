@@ -44,3 +44,7 @@ const environs: Record<string, { items: string[]; want: typeof found | undefined
 test.each(Object.entries(environs))("%s", (_, { items, want }) => {
   expect(marksIn(Buffer.from(items.map((item) => `${item}\0`).join("")))).toEqual(want);
 });
+
+test("a helper command without TMPDIR gets no temporary directory for Java", () => {
+  expect(environmentOf({ ...request, deniesTmp: true }, {}, "socket")).not.toHaveProperty("JAVA_TOOL_OPTIONS");
+});

@@ -26,7 +26,7 @@ export function environmentOf(
       PATH: `${request.pathPrefix}:${request.env.PATH ?? containerEnv.PATH ?? "/usr/bin:/bin"}`,
     }),
     ...request.platformEnv,
-    ...(request.deniesTmp && { JAVA_TOOL_OPTIONS: javaOptions(request, containerEnv) }),
+    ...(request.deniesTmp && request.platformEnv?.TMPDIR && { JAVA_TOOL_OPTIONS: javaOptions(request, containerEnv) }),
     // The commands of a session share their platform variables, but not their directory.
     ...(request.platformEnv?.PWD !== undefined && { PWD: request.workingDir }),
     [runUidName]: request.runUid,

@@ -50,8 +50,10 @@ export async function* helperOutput(
   await fed;
   const { exitCode, message } = await command.result;
   if (exitCode === missingExitCode) throw new OperationFailedError("NotFound", `${args[0]}: no such file or directory`);
-  if (exitCode !== 0)
-    throw new OperationFailedError("FileFailed", stderr.trim() || message || `exit status ${exitCode}`);
+  if (exitCode === 0) return;
+
+  const explanation = [stderr.trim(), message].filter(Boolean).join("\n");
+  throw new OperationFailedError("FileFailed", explanation || `exit status ${exitCode}`);
 }
 
 export function commandFiles(session: SandboxSession): SandboxFiles {

@@ -1,8 +1,9 @@
 import type { ApiStatus } from "#api/meta.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
+import { deniedTmpAdvice } from "#runtime/agent/attempts/denied-tmp.ts";
 import { InstallFailedError } from "#runtime/agent/dependencies/errors.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
-import type { FunctionCall, FunctionResponse } from "#runtime/agent/workers/call.ts";
+import { CallFailedError, type FunctionCall, type FunctionResponse } from "#runtime/agent/workers/call.ts";
 import { findHandler, type Handler } from "#runtime/agent/workers/handler.ts";
 import type { InstallDependencies } from "#runtime/agent/workers/install.ts";
 import { type PoolSettings, WorkerPool } from "#runtime/agent/workers/pool.ts";
@@ -66,7 +67,7 @@ export class FunctionService implements Service {
     await this.#starter.prepare(found);
     const hooks = { note: (line: string) => this.#starter.note(line), signal: this.#closed.signal };
     this.#handler = (await install?.(found, hooks)) ?? found;
-    await this.#pool.open();
+    await this.#pool.open().catch(this.#throwWithHint);
   }
 
   stopAccepting(): void {
@@ -96,8 +97,15 @@ export class FunctionService implements Service {
 
   /** @throws CallFailedError */
   call(call: FunctionCall): Promise<FunctionResponse> {
-    return this.#pool.call(call);
+    return this.#pool.call(call).catch(this.#throwWithHint);
   }
+
+  readonly #throwWithHint = (error: unknown): never => {
+    if (!this.#deps.base.deniesTmp || !(error instanceof CallFailedError)) throw error;
+
+    const hint = deniedTmpAdvice(`${error.message}\n${error.trace ?? ""}`);
+    throw hint === undefined ? error : new CallFailedError(error.reason, `${error.message}. ${hint}`, error.trace);
+  };
 
   #start() {
     if (this.#handler === undefined) throw new Error("the function is not open");

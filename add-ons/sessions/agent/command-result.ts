@@ -19,7 +19,7 @@ export function startFailureOf(error: unknown): { reason: SessionFailure; messag
   return { reason: error instanceof InvalidExecuteRequestError ? "Invalid" : "Lost", message };
 }
 
-export function lastEventOf(exit: ExecutionExit, seq: number): OperationEvent {
+export function lastEventOf(exit: ExecutionExit, seq: number, hint?: string): OperationEvent {
   const { cause, exitCode, signal, outOfMemory, breach, message } = exit;
   switch (cause) {
     case "timed-out":
@@ -35,7 +35,7 @@ export function lastEventOf(exit: ExecutionExit, seq: number): OperationEvent {
         return { type: "failed", seq, reason: "FileFailed", message };
 
       const number = signal === undefined ? 0 : (constants.signals[signal as keyof typeof constants.signals] ?? 0);
-      const explanation = [outOfMemory ? "out of memory (OOMKilled)" : "", message].filter(Boolean).join(": ");
+      const explanation = [outOfMemory ? "out of memory (OOMKilled)" : "", message, hint].filter(Boolean).join(": ");
       const result = {
         exitCode: exitCode ?? 128 + number,
         ...(signal !== undefined && { signal }),

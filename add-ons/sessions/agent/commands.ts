@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import type { CommandOperation, TerminalSize } from "#api/sessions/api.ts";
 import type { StopCause } from "#machines/session-operation/machine.ts";
+import { deniedTmpAdvice } from "#runtime/agent/attempts/denied-tmp.ts";
 import { ExecutorCalls } from "#runtime/agent/executor-calls.ts";
 import {
   type ExecuteRequest,
@@ -12,6 +13,7 @@ import {
   ExecutorUnavailableError,
   executionKey,
 } from "#runtime/executor-client.ts";
+import { Tail } from "#runtime/logs/tail.ts";
 import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { lastEventOf, startFailureOf } from "./command-result.ts";
@@ -40,6 +42,8 @@ export interface CommandInput {
 }
 
 const killGraceMs = 2000;
+/** The end of a command's output, in which a denied file in /tmp is searched. */
+const searchedBytes = 4096;
 /** Keeps a list of all commands below the size limit of a message. */
 const maxDescriptionLength = 500;
 /** An executor that does not respond for this long has lost its commands. */
@@ -164,11 +168,13 @@ export class Commands {
   /** Passes the events of a running command to its operation until the command ends. */
   async watch(operation: Operation): Promise<void> {
     let lastSeq = operation.acknowledged;
+    const tail = this.#deps.base.deniesTmp ? new Tail(searchedBytes) : undefined;
     const onEvent = (event: ExecutionEvent) => {
       if (event.seq <= lastSeq) return;
 
       lastSeq = event.seq;
-      operation.add(operationEventOf(event));
+      if (event.kind === "output") tail?.push(event.bytes);
+      operation.add(operationEventOf(event, tail));
     };
 
     try {
@@ -187,9 +193,9 @@ export class Commands {
   }
 }
 
-function operationEventOf(event: ExecutionEvent): OperationEvent {
+function operationEventOf(event: ExecutionEvent, tail: Tail | undefined): OperationEvent {
   const { seq } = event;
   if (event.kind === "started") return { type: "started", seq, ...(event.pid !== undefined && { pid: event.pid }) };
   if (event.kind === "output") return { type: "output", seq, stream: event.stream, data: event.bytes };
-  return lastEventOf(event.exit, seq);
+  return lastEventOf(event.exit, seq, tail && deniedTmpAdvice(tail.text()));
 }

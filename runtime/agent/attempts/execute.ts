@@ -25,8 +25,8 @@ import { errorMessage } from "#util/error-message.ts";
 import { parseTime } from "#util/time.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
-import { deniesTmp } from "../tasks/denied-tmp.ts";
 import type { Attempt } from "./attempt.ts";
+import { deniesTmp } from "./denied-tmp.ts";
 import { lastTermination } from "./last-termination.ts";
 import type { PreparedAttempt } from "./prepare.ts";
 

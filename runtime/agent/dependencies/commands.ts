@@ -1,8 +1,10 @@
 /** Runs the commands that install packages. They run in the executor's container, which has the language. */
+import { hintPrefix } from "#api/logs/advice.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { withEncodings } from "#runtime/logs/encodings.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
 import { LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
+import { deniedTmpAdvice } from "../attempts/denied-tmp.ts";
 import { nextExecutor } from "../attempts/execute.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { type CommandOutput, type CommandResult, endCommand, runCommand } from "../run-command.ts";
@@ -58,7 +60,7 @@ export class InstallCommands {
     signal = this.#context.signal,
   ): Promise<InstallCommandResult> {
     const { deps, base, variables } = this.#context;
-    const { runUid, attempt, bootId, limits, backgroundOwner } = base;
+    const { runUid, attempt, bootId, limits, backgroundOwner, deniesTmp } = base;
     const request = {
       runUid,
       attempt,
@@ -66,6 +68,7 @@ export class InstallCommands {
       // The first command opens the account for the limits of the whole attempt.
       ...(limits && { limits: { ...limits, exemptBytes } }),
       ...(backgroundOwner && { backgroundOwner }),
+      ...(deniesTmp && { deniesTmp }),
       operation: `${this.#name}-${deps.random.uuid()}`,
       allowedPaths: [],
       ...command,
@@ -86,6 +89,8 @@ export class InstallCommands {
     };
     const result = await runCommand(this.#calls, request, output, signal);
     await this.#log([...splitters.stdout.end(), ...splitters.stderr.end()]);
+    const hint = deniesTmp && deniedTmpAdvice(result.output);
+    if (hint) await this.#context.note(hintPrefix + hint);
 
     const { exit, how } = result;
     if (exit === undefined || exit.cause === "executor-stopped") {

@@ -6,7 +6,7 @@ import type { RunLog } from "#runtime/logs/run-log.ts";
 import { missingGitDataAdvice } from "#runtime/source/missing-git-data.ts";
 import { parseTime } from "#util/time.ts";
 import type { Attempt, AttemptEffectDeps } from "../attempts/attempt.ts";
-import { deniedTmpAdvice, deniesTmp } from "./denied-tmp.ts";
+import { deniedTmpAdvice, deniesTmp } from "../attempts/denied-tmp.ts";
 import { missingName } from "./missing-name.ts";
 
 const maxNamedPackages = 5;

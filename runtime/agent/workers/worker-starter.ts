@@ -1,3 +1,4 @@
+import { hintPrefix } from "#api/logs/advice.ts";
 import type { Files } from "#files/port.ts";
 import {
   type ExecuteRequest,
@@ -8,6 +9,7 @@ import {
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import type { Clock, Random } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { deniedTmpAdvice } from "../attempts/denied-tmp.ts";
 import { withPackages } from "../dependencies/context.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { programFiles } from "../handlers/program-files.ts";
@@ -55,6 +57,7 @@ export class WorkerStarter {
   readonly #offset: number;
   /** The operations whose output is still being logged. */
   readonly #followed = new Map<string, Promise<unknown>>();
+  #hasHinted = false;
 
   constructor(deps: StarterDeps) {
     this.#deps = deps;
@@ -190,6 +193,7 @@ export class WorkerStarter {
         if (event.kind !== "output") return;
         if (onStdout !== undefined && event.stream === "stdout") onStdout(event.bytes);
         else await output.write(event.stream, event.bytes, event.time);
+        if (event.stream === "stderr") await this.#hintOnce(event.bytes);
       })
       .catch((error: unknown) => {
         if (error instanceof ExecutionNotFoundError) return undefined;
@@ -200,6 +204,15 @@ export class WorkerStarter {
         return exit;
       });
     return this.#track(operation, following);
+  }
+
+  /** Shell handlers and web applications print their errors, so their callers get no hint. */
+  async #hintOnce(stderr: Uint8Array): Promise<void> {
+    const hint = this.#deps.base.deniesTmp && !this.#hasHinted && deniedTmpAdvice(Buffer.from(stderr).toString());
+    if (!hint) return;
+
+    this.#hasHinted = true;
+    await this.note(hintPrefix + hint);
   }
 
   #track<T>(operation: string, following: Promise<T>): Promise<T> {

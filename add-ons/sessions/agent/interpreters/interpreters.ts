@@ -1,5 +1,7 @@
+import { hintPrefix } from "#api/logs/advice.ts";
 import type { SessionFailure, SessionOperation, SessionResult } from "#api/sessions/api.ts";
-import { type CodeLanguage, code } from "#api/sessions/code.ts";
+import { type CodeEvent, type CodeLanguage, code } from "#api/sessions/code.ts";
+import { deniedTmpAdvice } from "#runtime/agent/attempts/denied-tmp.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { CommandDeps } from "../commands.ts";
 import type { Operation } from "../operation.ts";
@@ -112,7 +114,8 @@ export class Interpreters {
     };
 
     try {
-      const listener = events.print.bind(events);
+      const listener = (printed: readonly CodeEvent[]) =>
+        events.print(this.#deps.base.deniesTmp ? printed.flatMap(withTmpHint) : printed);
       return { executionCount: await context.run({ source, env, stop, onDequeued, onStart, listener }) };
     } catch (error) {
       if (isStarted || error !== stop.reason) throw error;
@@ -196,6 +199,11 @@ export class Interpreters {
     this.#serial = Math.max(this.#serial + 1, Math.floor(this.#deps.clock.now()));
     return this.#serial.toString(36);
   }
+}
+
+function withTmpHint(event: CodeEvent): CodeEvent[] {
+  const hint = event.type === "error" && deniedTmpAdvice(event.error.message);
+  return hint ? [{ type: "text", stream: "stderr", text: `${hintPrefix}${hint}\n` }, event] : [event];
 }
 
 function checkVariables(operation: string, env: Variables): void {

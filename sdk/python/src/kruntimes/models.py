@@ -184,7 +184,7 @@ class CommandExit:
     signal: str | None = None
     """The signal that ended the command, such as `SIGKILL`."""
     message: str | None = None
-    """Explains why the command could not start, or reports that it ran out of memory."""
+    """Explains why the command could not start, ran out of memory, or was denied a file in `/tmp`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:

@@ -13,8 +13,9 @@ test.each<[string, Partial<NewMeta>, Partial<RunSpec>, boolean]>([
   ["a step of 0.6.0", step, shared, false],
   ["a task that shares a workspace", {}, shared, true],
   ["a chunk", step, {}, true],
-  ["a session", {}, { mode: { session: {} } }, false],
-  ["a function", {}, { mode: { function: { handler: "main.handle" } } }, false],
+  ["a session", {}, { mode: { session: {} } }, true],
+  ["a session with an owner in a job's workspace", step, { ...shared, mode: { session: { shared: {} } } }, true],
+  ["a replica of a function", step, { mode: { function: { handler: "main.handle" } } }, true],
 ])("whether %s is denied /tmp on a shared Pod", (_, metadata, spec, isDenied) => {
   const run = { metadata: { name: "a", namespace: "n", uid: "u", ...metadata }, spec: { runtime: "bash", ...spec } };
   expect(deniesTmp({ protectsTmp: true }, run)).toBe(isDenied);
