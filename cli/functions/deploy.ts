@@ -36,6 +36,7 @@ interface Flags extends RolloutFlags, LabelFlags, ProgramFlags, Scaling {
   readonly removeEnv?: readonly string[];
   readonly parallelism?: number;
   readonly callTimeout?: number;
+  readonly isolated?: true;
 }
 
 /** `krt function deploy` */
@@ -69,6 +70,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
       wholeNumber(1, 64),
     )
     .option("--call-timeout <duration>", "time limit for each call (default: 30s)", duration)
+    .option("--isolated", "give each replica a fresh Pod that no other Run uses")
     .action(async (from: string, flags: Flags) => {
       await inCluster(flags, env, (cluster) => deploy(from, flags, cluster));
       end(exitCodes.succeeded);
@@ -142,6 +144,7 @@ async function buildSpec(
     removeEnv,
     parallelism,
     callTimeout,
+    isolation: flags.isolated && ("Pod" as const),
     ...programSettings(flags),
   };
   return specOfCode(code, codeReader(cluster)).catch((error: unknown) => {

@@ -432,6 +432,24 @@ test("a deployment of code keeps the Runtime and the parallelism that an earlier
   await cluster.deleteFunction("placed");
 });
 
+test("krt and the SDK isolate a function, and a later deployment keeps it isolated", async () => {
+  await server.create(runtimes, bashRuntime({ isolatedPods: { max: 4 } }, "apart"));
+  const from = await save("apart.py", returning(1));
+  await krt(`function deploy ${from} --runtime apart`);
+  expect((await krt(`function deploy ${from} --isolated`)).out).toContain("is ready");
+  expect(await cluster.callFunction("apart")).toBe(1);
+
+  await save("apart.py", returning(2));
+  expect((await krt(`function deploy ${from}`)).err).toContain("Keeping earlier settings: isolation.");
+  expect(await cluster.callFunction("apart")).toBe(2);
+  await eventually(async () => (await krt("function logs apart")).out).toContain("version 2");
+  await cluster.deleteFunction("apart");
+
+  await gateway.deployFunction("private", { from, runtime: "apart", isolation: "Pod" });
+  expect(await templateOf("private")).toMatchObject({ isolation: "Pod" });
+  await cluster.deleteFunction("private");
+});
+
 test("krt function deploy keeps what kubectl has patched in, and --remove-env removes a variable", async () => {
   const deploy = `function deploy ${await save("patched.py", readsPassword)}`;
   await krt(deploy);

@@ -86,7 +86,8 @@ export function buildReplica(
     spec: {
       ...atCommit(template.spec, commit),
       ...(mode !== undefined && { mode: { function: { installDependencies: true, ...mode } } }),
-      affinity: spread(template.spec.affinity, metadata.labels),
+      // An isolated Run cannot have an affinity.
+      ...(template.spec.isolation !== "Pod" && { affinity: spread(template.spec.affinity, metadata.labels) }),
     },
   };
 }

@@ -57,6 +57,12 @@ def test_a_deployment_warns_about_the_settings_that_it_removes(cluster: Cluster,
     cluster.delete_function("staged")
 
 
+def test_an_isolated_function_is_not_confined(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.deploy_function("apart", handler(tmp_path, ": import os; return os.mkdir('../other') or 1"), isolation="Pod")
+    assert cluster.call_function("apart") == 1
+    cluster.delete_function("apart")
+
+
 def test_a_deployment_keeps_the_requests(cluster: Cluster, tmp_path: Path) -> None:
     cluster.deploy_function("kept", handler(tmp_path, ": return 1"), requests={"runs": 1})
     cluster.deploy_function("kept", handler(tmp_path, ": return 2"))

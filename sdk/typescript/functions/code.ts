@@ -33,6 +33,8 @@ export interface FunctionCode extends ResourceOptions {
   readonly callTimeoutSeconds?: number | undefined;
   /** The same limit as a duration, such as `2m`. */
   readonly callTimeout?: string | undefined;
+  /** Set this to `Pod` to give each replica an isolated Pod. */
+  readonly isolation?: "Pod" | undefined;
   /** The `memory`, `disk` and `processes` that each replica can use. Default: the Runtime's `defaultLimits`. */
   readonly limits?: NonNullable<RunSpec["resources"]>["limits"] | undefined;
 }
@@ -48,6 +50,7 @@ export const functionCodeNames: readonly (keyof FunctionCode)[] = [
   "parallelism",
   "callTimeoutSeconds",
   "callTimeout",
+  "isolation",
   "requests",
   "limits",
 ];
@@ -94,7 +97,7 @@ export const isRepository = (from: string): boolean => /^([a-z][a-z0-9+]*:\/\/|[
 /** @throws FunctionCodeError */
 export async function specOfCode(code: FunctionCode, reader: CodeReader): Promise<RunSpec> {
   const { from, handler = "handle", runtime, ref, gitSecret, env, parallelism, requests, limits, ...rest } = code;
-  const { callTimeout: duration, callTimeoutSeconds, removeEnv = [], ...unknown } = rest;
+  const { callTimeout: duration, callTimeoutSeconds, removeEnv = [], isolation, ...unknown } = rest;
   const callTimeout = specDuration("callTimeout", callTimeoutSeconds, duration);
   const [unexpected] = Object.keys(unknown);
   if (unexpected !== undefined) {
@@ -123,6 +126,7 @@ export async function specOfCode(code: FunctionCode, reader: CodeReader): Promis
         ...(callTimeout !== undefined && { callTimeout }),
       },
     },
+    ...(isolation && { isolation }),
     ...resourcesOf({ requests, limits }),
     ...(env !== undefined && { env: envOf(env) }),
   };

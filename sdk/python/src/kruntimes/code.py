@@ -52,7 +52,7 @@ def read_code(
 
 
 def settings_of(
-    code: Code, env: Variables | None, parallelism: int | None, call_timeout: str | None
+    code: Code, env: Variables | None, parallelism: int | None, call_timeout: str | None, isolation: str | None
 ) -> dict[str, Any]:
     """Returns the spec of a replica, without its source."""
     function: dict[str, Any] = {"handler": code.handler}
@@ -63,6 +63,8 @@ def settings_of(
     if call_timeout is not None:
         function["callTimeout"] = call_timeout
     spec: dict[str, Any] = {"runtime": code.runtime, "mode": {"function": function}}
+    if isolation is not None:
+        spec["isolation"] = isolation
     if env:
         spec["env"] = env_of(env)
     return spec

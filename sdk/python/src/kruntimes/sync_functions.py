@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, Sequence
-from typing import TypeVar, cast
+from typing import Literal, TypeVar, cast
 
 from .sync_api import Api, Feature
 from .sync_concurrency import sleep, to_thread
@@ -37,6 +37,7 @@ class FunctionMethods(Feature):
         remove_env: Sequence[str] = (),
         parallelism: int | None = None,
         call_timeout_seconds: float | None = None,
+        isolation: Literal["Pod"] | None = None,
         requests: Amounts | None = None,
         limits: Mapping[str, str | int] | None = None,
         replicas: int | None = None,
@@ -49,8 +50,8 @@ class FunctionMethods(Feature):
         `handler` is `FUNCTION` or `FILE.FUNCTION`. The default file of a folder is `main`, `index`, `handler` or
         `app`, and its extension selects the default `runtime`. A Git repository requires `runtime`. `ref` is its
         branch, tag or commit, and `git_secret` names a Secret with its credentials. `parallelism` limits the
-        concurrent calls of each replica, and `call_timeout_seconds` limits each call. `env`, `requests` and `limits`
-        are the same as for `submit_task`, and apply to each replica.
+        concurrent calls of each replica, and `call_timeout_seconds` limits each call. `env`, `isolation`, `requests`
+        and `limits` are the same as for `submit_task`, and apply to each replica.
 
         The function keeps its number of replicas unless you set it, as in `scale_function`. It also keeps the Runtime that you chose,
         the settings that you omit, and its variables, unless `remove_env` names them.
@@ -64,7 +65,7 @@ class FunctionMethods(Feature):
         scaling = scaling_of(replicas, min_replicas, max_replicas)
         before = perform(self._api, self._functions.latest_spec(name))
         code = to_thread(read_code, source, handler, runtime or kept_runtime(before), ref, git_secret)
-        spec = with_resources({**settings_of(code, env, parallelism, call_timeout), "source": code.source}, requests, limits)
+        spec = with_resources({**settings_of(code, env, parallelism, call_timeout, isolation), "source": code.source}, requests, limits)
         if isinstance(code.source, PackedFolder):
             spec["source"] = source_of(code.source, upload_sender(self._api, self.namespace, code.runtime))
         return perform(self._api, self._functions.deploy(name, with_kept_settings(spec, before, remove_env), scaling, timeout))
