@@ -149,6 +149,10 @@ spec:
                   message: resources cannot be changed; create a new object instead
                   fieldPath: .resources
                   reason: FieldValueForbidden
+                - rule: "has(self.isolation) ? has(oldSelf.isolation) && self.isolation == oldSelf.isolation : !has(oldSelf.isolation)"
+                  message: isolation cannot be changed; create a new object instead
+                  fieldPath: .isolation
+                  reason: FieldValueForbidden
                 - rule: "has(self.priority) ? has(oldSelf.priority) && self.priority == oldSelf.priority : !has(oldSelf.priority)"
                   message: priority cannot be changed; create a new object instead
                   fieldPath: .priority
@@ -822,6 +826,11 @@ spec:
                           anyOf:
                             - type: integer
                             - type: string
+                isolation:
+                  description: Set this to `Pod` to give each chunk of items an isolated Pod. On Kubernetes, the default for a Batch that names `/tmp` is `Pod`.
+                  type: string
+                  enum:
+                    - Pod
                 priority:
                   description: Scheduling priority. Runs with a higher priority are scheduled first. Defaults to 0.
                   type: integer

@@ -213,7 +213,7 @@ export interface BatchWork {
   readonly resources?: ResourcesPlan;
   /** The fields that are copied to the Batch. */
   readonly settings: Omit<JobBatch, "run" | "items" | "itemsFrom" | "allow-empty" | "artifacts"> &
-    Pick<BatchSpec, "keepFiles" | "combine">;
+    Pick<BatchSpec, "keepFiles" | "combine" | "isolation">;
 }
 
 export interface JobPlan {

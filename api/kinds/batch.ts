@@ -71,6 +71,10 @@ export const batchWork = {
   artifactInputs: { ...run.artifactInputs, maxItems: 32 } as typeof run.artifactInputs,
   install: run.install,
   resources: run.resources,
+  isolation: Described(
+    run.isolation,
+    "Set this to `Pod` to give each chunk of items an isolated Pod. On Kubernetes, the default for a Batch that names `/tmp` is `Pod`.",
+  ),
   priority: run.priority,
 };
 

@@ -33,6 +33,7 @@ interface Flags extends ClusterFlags, FileFlags, ItemFlags, LabelFlags, ProgramF
   readonly timeout?: number;
   readonly retries?: number;
   readonly maxFailed?: number;
+  readonly isolated?: true;
   readonly keepOrder?: true;
   readonly output?: "json";
   readonly name?: string;
@@ -96,6 +97,7 @@ export const addMap: AddCommand = (parent, env, end) => {
     .option("--timeout <duration>", "time limit for each attempt of an item, e.g. 90s", duration)
     .option("--retries <number>", "number of times to retry a failed item (default: 0)", wholeNumber(0, 100))
     .option("--max-failed <number>", "stop when more than this many items have failed", wholeNumber(0, maxItems))
+    .option("--isolated", "run each chunk of items in a fresh Pod, and delete the Pod afterwards")
     .option("-k, --keep-order", "print the results in the order of the items, instead of as they finish")
     .addOption(outputOption())
     .option("--name <name>", "name of the Batch (default: a generated name)")
@@ -219,6 +221,7 @@ async function buildBatchSpec(args: readonly string[], flags: Flags, cluster: Cl
     ...(retries !== undefined && { backoffLimitPerIndex: retries }),
     ...(maxFailed !== undefined && { maxFailedIndexes: maxFailed }),
     ...((flags.keepFiles || flags.inputFiles || flags.outputDir !== undefined) && { keepFiles: true }),
+    ...(flags.isolated && { isolation: "Pod" as const }),
     ...(!flags.detach && { ttlSecondsAfterFinished: mapTtlSeconds }),
   };
   return specOfWork(work, codeReader(cluster)).catch((error: unknown) => {

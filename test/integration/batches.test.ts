@@ -45,6 +45,20 @@ test("an item is always one argument, and never shell code", async () => {
   ]);
 });
 
+test("krt map --isolated and a batch job with isolation: Pod run their chunks in isolated Pods", async () => {
+  // Without shared Pods, only isolated Runs can start.
+  await cluster.create(runtimes, bashRuntime({ replicas: 0, isolatedPods: { max: 2 } }, "apart"));
+  expect(await krt(["map", "-r", "apart", "--isolated", "--", "echo"], "a\n")).toMatchObject({ out: "a\n" });
+
+  const batch = { completions: 1, artifacts: true, run: "touch file" };
+  await cluster.create(workflowRuns, workflowRun("apart", { each: { "runs-on": "apart", isolation: "Pod", batch } }));
+  const { status } = await cluster.until(workflowRuns, "apart", ({ status }) => status?.completionTime !== undefined);
+  expect(status?.phase).toBe("Succeeded");
+
+  const shared = workflowRun("shared", { each: { "runs-on": "apart", isolation: "None", batch } });
+  await expect(cluster.create(workflowRuns, shared)).rejects.toThrow("cannot set isolation to None");
+});
+
 test("map rejects an item inside the code of a shell", async () => {
   await expect(map(["$(id)"], { args: ["sh", "-c", "echo {}"] })).rejects.toThrow("{} is inside the code of sh -c");
 });

@@ -27,7 +27,7 @@ export const batchJob: JobKind<BatchWork> = {
     outputs: `Remove it. The job has the outputs ${batchOutputs.join(", ")}.`,
     source: true,
     identity: "Use a job with steps. The items of a Batch cannot have an identity.",
-    isolation: "Remove it. The items of a Batch run in shared Pods.",
+    isolation: true,
     resources: true,
     timeout: "Set batch.itemTimeout, or the timeout of the WorkflowRun.",
   },
@@ -51,6 +51,7 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   const settings = {
     ...rest,
     ...(artifacts && { keepFiles: true, combine: true }),
+    ...(job.isolation === "Pod" && { isolation: job.isolation }),
   };
   const at = under(path, "runs-on");
   const runsOn = compileTemplate(job["runs-on"] ?? "", scopes.head, at);
@@ -66,6 +67,10 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   if ([list, from, rest.completions].filter((field) => field !== undefined).length !== 1) {
     const message = "exactly one of items, itemsFrom and completions must be set";
     errors.push(invalid(under(path, "batch"), message, "Specify the items in one of these fields."));
+  }
+
+  if (job.isolation === "None") {
+    errors.push(invalid(under(path, "isolation"), "a job with batch cannot set isolation to None", "Remove it."));
   }
 
   if (job["runs-on"] === undefined) {

@@ -9,6 +9,7 @@ test.each<[string, Partial<BatchSpec>, boolean, string | undefined]>([
   ["script names /tmp", { source: { inline: "echo $1 > /tmp/item" } }, true, "Pod"],
   ["command names /tmp", { args: ["touch", "/tmp/item"] }, true, "Pod"],
   ["command names /tmp on a local cluster", { args: ["touch", "/tmp/item"] }, false, undefined],
+  ["Batch is isolated", { args: ["make"], isolation: "Pod" }, false, "Pod"],
   ["items name /tmp", { args: ["echo"], items: { inline: "/tmp/item" } }, true, undefined],
 ])("the isolation of a chunk whose %s", (_, spec, protectsTmp, isolation) => {
   const settings = { attempt: 1, sliceMs: 500, failed: 0, protectsTmp };

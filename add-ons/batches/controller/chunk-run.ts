@@ -70,7 +70,7 @@ export function buildChunk(
       ...(maxFailedIndexes !== undefined && { maxFailed: Math.max(0, maxFailedIndexes - failed) }),
     };
     const runSpec = {
-      ...pick(spec, "runtime", "source", "env", "artifactInputs", "install", "resources", "priority"),
+      ...pick(spec, "runtime", "source", "env", "artifactInputs", "install", "resources", "isolation", "priority"),
       mode: { task: { ...pick(spec, "args", "entrypoint"), chunk } },
     };
     return {

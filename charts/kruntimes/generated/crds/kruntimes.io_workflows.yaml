@@ -459,7 +459,7 @@ spec:
                             minLength: 1
                             maxLength: 512
                       isolation:
-                        description: With `Pod`, the steps run in an isolated Pod, which is deleted when the job ends. With `None`, they run in a shared Pod. The default is set by the Runtime's `isolatedPods.defaultForJobs`. Without either field, a job that names `/tmp` gets a separate Pod, but its `container` and `services` work as on a shared Pod.
+                        description: With `Pod`, the steps run in an isolated Pod, which is deleted when the job ends. With `None`, they run in a shared Pod. The default is set by the Runtime's `isolatedPods.defaultForJobs`. Without either field, a job that names `/tmp` gets a separate Pod, but its `container` and `services` work as on a shared Pod. A job with `batch` accepts only `Pod`, which isolates each chunk.
                         type: string
                         enum:
                           - Pod
