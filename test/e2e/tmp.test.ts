@@ -1,9 +1,11 @@
-/** Jobs, tasks and Batches do not meet in /tmp, on a Runtime that has no setting for it. */
-import { expect, test } from "vitest";
+/** Runs do not meet in /tmp, on a Runtime that has no setting for it. */
+import { expect, inject, test } from "vitest";
+import type { BatchSpec } from "#api/kinds/batch.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { landlockAbis } from "#api/runtimes/confinement.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { landlockAbi } from "#runtime/testing/landlock.ts";
+import { connect } from "#sdk/index.ts";
 import {
   bashRun,
   bashRuntime,
@@ -76,8 +78,8 @@ test.runIf(hasLandlock)("each task and each chunk gets its own data or an error"
   const [pod] = await readyRuntime(client, bashRuntime(namespace));
   const statusOf = async (name: string, script: string) =>
     (await finished(client, await client.of(runs).create(bashRun(namespace, name, script)))).status;
-  const batchOf = async (name: string, inline: string) => {
-    const spec = { runtime: "bash", completions: 2, parallelism: 2, source: { inline } };
+  const batchOf = async (name: string, inline: string, fields: Partial<BatchSpec> = {}) => {
+    const spec = { runtime: "bash", completions: 2, parallelism: 2, source: { inline }, ...fields };
     const { metadata } = await client.of(batches).create({ metadata: { namespace, name }, spec });
     return (await until(client, batches, metadata, ({ status }) => status?.completionTime !== undefined)).status;
   };
@@ -98,4 +100,37 @@ test.runIf(hasLandlock)("each task and each chunk gets its own data or an error"
   const keepsItem = 'echo $1 > /tmp/item && test "$(cat /tmp/item)" = $1';
   expect(await batchOf("named", keepsItem)).toMatchObject({ phase: "Succeeded" });
   expect(await batchOf("hidden", hidden)).toMatchObject({ phase: "Failed", failed: 2 });
+  expect(await batchOf("isolated", hidden, { isolation: "Pod" })).toMatchObject({ phase: "Succeeded" });
+});
+
+test.runIf(hasLandlock)("a session or a function can use /tmp only in an isolated Pod", async () => {
+  await installPlatform();
+  await using own = await testNamespace("tmp-services");
+  await readyRuntime(adminClient(), bashRuntime(own.name));
+  await using cluster = await connect({ kubeconfig: inject("kubeconfig"), namespace: own.name });
+  const usesTmpdir = 'echo data > "$TMPDIR/report.txt" && [[ $JAVA_TOOL_OPTIONS = *"$TMPDIR"* ]]';
+  const usesTmp = "echo data > /tmp/report.txt";
+
+  await using shared = await cluster.openSession({ runtime: "bash" });
+  expect(await shared.exec(usesTmpdir)).toMatchObject({ exitCode: 0 });
+  expect(await shared.exec(usesTmp)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("/tmp/report.txt: Permission denied"),
+    message: expect.stringContaining("Write to $TMPDIR"),
+  });
+  await shared.close();
+  await using isolated = await cluster.openSession({ runtime: "bash", isolation: "Pod" });
+  expect(await isolated.exec(usesTmp)).toMatchObject({ exitCode: 0 });
+  await isolated.close();
+
+  const inline = `handle() { ${usesTmpdir} || return; if ${usesTmp}; then printf allowed; else printf denied; fi; }`;
+  const spec = {
+    runtime: "bash",
+    source: { inline, inlinePath: "report.sh" },
+    mode: { function: { handler: "report.handle" } },
+  };
+  await cluster.deployFunction("report", spec);
+  expect(await cluster.callFunction("report")).toBe("denied");
+  await cluster.deployFunction("report", { ...spec, isolation: "Pod" });
+  expect(await cluster.callFunction("report")).toBe("allowed");
 });
