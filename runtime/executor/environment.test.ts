@@ -46,5 +46,5 @@ test.each(Object.entries(environs))("%s", (_, { items, want }) => {
 });
 
 test("a helper command without TMPDIR gets no temporary directory for Java", () => {
-  expect(environmentOf({ ...request, deniesTmp: true }, {}, "socket")).not.toHaveProperty("JAVA_TOOL_OPTIONS");
+  expect(environmentOf({ ...request, env: {}, deniesTmp: true }, {}, "socket")).not.toHaveProperty("JAVA_TOOL_OPTIONS");
 });
