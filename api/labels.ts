@@ -85,6 +85,8 @@ export const annotations = {
   execs: "workflows.kruntimes.io/execs",
   /** On a WorkflowRun, a JSON list of the runs that have continued it. The list outlasts those runs. */
   continuedBy: "workflows.kruntimes.io/continued-by",
+  /** On a WorkflowRun with `spec.reuse`, a hash of the plan that a user has confirmed in the console. */
+  confirmedPlan: "workflows.kruntimes.io/confirmed-plan",
   /** On a Run that `krt workflow exec` created, the job or matrix instance whose workspace it uses. */
   execJob: "workflows.kruntimes.io/exec-job",
   /** In a Function's template, when krt or an SDK deployed its Git branch again. The change creates a revision. */

@@ -3,6 +3,7 @@ import type { FastifyInstance } from "fastify";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { type FieldError, formatFieldError } from "#api/kubernetes/field-error.ts";
+import { annotations } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { Resource, Text } from "#api/schema/contract.ts";
 import type { Client } from "#kube/resource.ts";
@@ -12,6 +13,7 @@ import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { previewReuse } from "#sdk/workflows/preview-reuse.ts";
 import { continuing } from "#sdk/workflows/reuse.ts";
+import { hash8 } from "#util/hash.ts";
 import { compileInputs, inputValues, roundingErrors, storedInput } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { confirmedParts, planChangedMessage, planChangedReason } from "../confirmed-plan.ts";
@@ -55,11 +57,12 @@ export function addStartRoutes(
       const run = await newRun(request.params, request.body, client);
       const { reuse, plan } = request.body;
       if (reuse !== undefined && plan !== undefined) {
-        // Planning can take many seconds, in which somebody can deploy.
-        const generation = async () => (await client.of(workflows).get(request.params)).metadata.generation;
-        const planned = await generation();
-        if (confirmedParts(await planOf(run, reuse, client)) !== plan || (await generation()) !== planned)
+        const current = await planOf(run, reuse, client);
+        if (confirmedParts(current) !== plan)
           throw new StatusError(failure(409, planChangedReason, planChangedMessage));
+
+        // Somebody can still deploy or push before the controller makes its plan.
+        run.metadata.annotations = { [annotations.confirmedPlan]: hash8(current.jobs) };
       }
 
       const created = await client.of(workflowRuns).create(run, { fieldValidation: "Strict" });
@@ -118,7 +121,7 @@ async function newRun(
   const inputEntries = Object.keys(given).map((input) => [input, storedInput(read.values[input])]);
   return {
     // The server generates the name.
-    metadata: { namespace, generateName: `${name}-` },
+    metadata: { namespace, generateName: `${name}-`, annotations: {} },
     spec: { ...settings, ...(inputEntries.length > 0 && { inputs: Object.fromEntries(inputEntries) }) },
   };
 }

@@ -51,7 +51,10 @@ export const reuseGuards = {
     mismatch?.found !== undefined && !wasRetried(mismatch),
   /** The job that fetches the Git source has ended without providing the source. */
   sourceIsUnavailable: (_: unknown, { endedFetch }: ReuseFacts) => endedFetch !== undefined,
-  /** A job in `reuse.keep` has to run, a job would run without the job that undoes it, or no job would run. */
+  /**
+   * A job in `reuse.keep` has to run, a job would run without the job that undoes it, no job would run, or the user has
+   * confirmed another plan.
+   */
   planContradictsRequest: (_: unknown, { rejection }: ReuseFacts) => rejection !== undefined,
   /** An artifact of an adopted job has expired or was deleted before the plan was confirmed. */
   adoptedArtifactIsLost: (_: unknown, { artifactLoss }: ReuseFacts) => artifactLoss !== undefined,
@@ -116,7 +119,7 @@ export const followsReuse = [
   },
   {
     ...failsIf("planContradictsRequest", ({ rejection }) => rejection),
-    description: "No plan can satisfy the run's lists of jobs.",
+    description: "No plan can satisfy the run's lists of jobs, or the plan is not the one that the user has confirmed.",
   },
   {
     ...failsIf("adoptedArtifactIsLost", explainLoss),

@@ -1,11 +1,15 @@
+import Fastify from "fastify";
 import { Agent, fetch } from "undici";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { Capture } from "#cli/testing/capture.ts";
 import { createClient } from "#clients/client.ts";
+import { confirmedParts } from "#console/confirmed-plan.ts";
 import { type SingleUserConsole, serveSingleUserConsole } from "#console/server/single-user-console.ts";
+import { addStartRoutes } from "#console/server/start-routes.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import type { ApiRequest } from "#kube/transport.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import {
   certificate,
@@ -145,6 +149,42 @@ test("a Workflow is started with the inputs as typed, and invalid inputs are rep
     code: 422,
     body: { message: 'inputs.count: "many" is not a number. Use a number, for example 3 or 1.5.' },
   });
+});
+
+test.each([
+  ["holds if nothing changes", "same", undefined],
+  ["starts no job after a deployment changed it", "deployed", "load"],
+])("a confirmed plan %s", async (_, name, changedJob) => {
+  const metadata = { name, namespace };
+  const job = (run: string) => ({ "runs-on": "bash", steps: [{ name: "one", run }] });
+  const jobs = { load: job("true"), report: { ...job("false"), needs: ["load"] } };
+  const deploy = (changes: object) => cluster.client.of(workflows).patch(metadata, { spec: { jobs: changes } });
+  await cluster.create(workflows, { metadata, spec: { jobs } });
+  await cluster.create(workflowRuns, { metadata, spec: { workflowRef: { name } } });
+  await cluster.workflowFinished(name);
+  await deploy({ report: job("true") });
+
+  // This console's request for the run is overtaken by a deployment, after the console has checked the plan.
+  const { transport } = cluster.client;
+  async function request<T>(sent: ApiRequest): Promise<T> {
+    const createsRun = sent.method === "POST" && sent.path.endsWith("/workflowruns");
+    if (createsRun && changedJob) await deploy({ [changedJob]: job("echo changed") });
+
+    return transport.request<T>(sent);
+  }
+
+  const app = Fastify();
+  const client = createClient({ ...transport, request });
+  addStartRoutes(app, (async () => ({ client })) as never, { clock: systemClock, random: systemRandom });
+  const post = async (route: string, body: object) =>
+    (await app.inject({ method: "POST", url: `/api/${route}/default/${name}`, body })).json();
+  const plan = confirmedParts(await post("reuse-preview", { reuse: name }));
+  const { status } = await cluster.workflowFinished((await post("start", { reuse: name, plan })).name);
+
+  const started = Object.entries(status?.jobs ?? {}).flatMap(([id, each]) =>
+    each.startTime && !each.origin ? id : [],
+  );
+  expect([status?.reason, started]).toEqual(changedJob ? ["CannotReuse", []] : [undefined, ["report"]]);
 });
 
 test("an artifact is downloaded as it was stored", async () => {

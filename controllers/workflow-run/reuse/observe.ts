@@ -4,11 +4,13 @@ import { callerOf } from "#api/artifacts/expiry.ts";
 import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { unknownUser } from "#api/kubernetes/identity.ts";
+import { annotations } from "#api/labels.ts";
 import { sourceJobId } from "#api/sources/git.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { compareJobId } from "#api/workflows/reuse.ts";
 import { type ReuseFacts, wasRetried } from "#machines/workflow-run/reuse.ts";
 import type { ReuseStart, WorkflowRunFields } from "#machines/workflow-run/status.ts";
+import { hash8 } from "#util/hash.ts";
 import { authorsOf } from "#workflows/gates/approvers.ts";
 import { comparingRuntime, sourceChanges, sourceOf } from "#workflows/reuse/compare-job.ts";
 import type { CompiledRun } from "#workflows/reuse/compiled-run.ts";
@@ -110,6 +112,12 @@ function observePlan({ current, earlier }: Runs, reuse: ReuseStatus, context: Ru
   const pair = { current, earlier, source, runtimes: context.runtimes?.() ?? [] };
   const result = planReuse(pair, now);
   if (!result.ok) return { rejection: result.message, now };
+
+  const confirmed = run.metadata.annotations?.[annotations.confirmedPlan];
+  if (confirmed !== undefined && confirmed !== hash8(result.jobs)) {
+    const rejection = `the plan has changed since it was confirmed, for example after a deployment; continue WorkflowRun ${reuse.name} again to see the new plan`;
+    return { rejection, now };
+  }
 
   const planned = { ...reuse, jobs: result.jobs, ...takenOver(pair) };
   const adoption = { plan, jobs, earlier: earlier.run, runAttempt: run.status?.attempt ?? 1, now };
