@@ -34,8 +34,8 @@ export interface ReferenceReview {
 }
 
 /**
- * Whether the agent of a Pod or Pod template would delete the data of archived runs. Such a Pod was created
- * before the archive was enabled.
+ * Whether a Pod or Pod template was created before the archive was enabled. Its agent takes a missing API for a cluster
+ * without an archive, and an agent of 0.6.0 does not ask the archive at all.
  */
 export const sweepsWithoutArchive = ({ metadata }: Pick<AgentPod, "metadata">): boolean =>
   metadata?.annotations?.[annotations.archiveAware] !== "true";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { referenceReviewsPath } from "#api/archive/references.ts";
 import { createClient } from "#clients/client.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
-import type { ApiRequest } from "#kube/transport.ts";
+import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
@@ -19,6 +19,7 @@ function sweep(
   count: number,
   deleted: string[],
   isArchived?: (entry: string, hasScanned: boolean) => boolean,
+  hasArchive = true,
 ): Promise<number> {
   const fixture = new AgentFixture();
   let hasScanned = false;
@@ -42,7 +43,7 @@ function sweep(
   };
   const client = createClient({ ...fixture.client.transport, request });
   return sweepArtifacts(
-    { client, clock: fixture.clock, store, namespace, logger, hasArchive: true },
+    { client, clock: fixture.clock, store, namespace, logger, hasArchive },
     0,
     new AbortController().signal,
   );
@@ -58,6 +59,25 @@ test("a run that moves between the cluster and the archive during a sweep keeps 
   const deleted: string[] = [];
   await sweep(3, deleted, (entry, hasScanned) => entry === (hasScanned ? "0" : "1"));
   expect(deleted).toEqual(["2"]);
+});
+
+test("an agent that started before the archive was enabled keeps the archived entries", async () => {
+  const deleted: string[] = [];
+  await sweep(3, deleted, (entry) => entry === "1", false);
+  expect(deleted).toEqual(["0", "2"]);
+});
+
+test.each([
+  [403, ["0"]],
+  [404, ["0"]],
+  [503, []],
+])("an agent without an archive that gets the status %i for its review deletes %j", async (code, expected) => {
+  const deleted: string[] = [];
+  const reject = () => {
+    throw new StatusError(failure(code, "Rejected", "no review"));
+  };
+  await Promise.allSettled([sweep(1, deleted, reject, false)]);
+  expect(deleted).toEqual(expected);
 });
 
 test("a missing archive API is not mistaken for an empty archive", async () => {

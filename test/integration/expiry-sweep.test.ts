@@ -86,7 +86,10 @@ async function archived(name: string, options: RunOptions): Promise<void> {
   await fixture.client.of(workflowRuns).delete(run.metadata);
 }
 
-async function sweep(review = (body: unknown) => reviewReferences(archive, namespace, body)): Promise<number> {
+async function sweep(
+  review = (body: unknown) => reviewReferences(archive, namespace, body),
+  hasArchive = true,
+): Promise<number> {
   const { transport } = fixture.client;
   const request = <T>(apiRequest: ApiRequest) =>
     apiRequest.path === referenceReviewsPath(namespace)
@@ -95,7 +98,7 @@ async function sweep(review = (body: unknown) => reviewReferences(archive, names
   const client = createClient({ ...transport, request });
   const { clock, store } = fixture;
   const listed = await Array.fromAsync(store.list());
-  return sweepExpiredArtifacts({ client, clock, store, namespace, logger, hasArchive: true }, listed, marginMs, signal);
+  return sweepExpiredArtifacts({ client, clock, store, namespace, logger, hasArchive }, listed, marginMs, signal);
 }
 
 const locations = [
@@ -133,6 +136,13 @@ test.each(
     expect(await isKept(input)).toBe(true);
   },
 );
+
+test("an agent that started before the archive was enabled keeps the input of an archived run", async () => {
+  const input = await stored("needed", 1);
+  await workflowRun("ci", { endedMsAgo: hour, artifacts: [input] });
+  await archived("deploy", { endedMsAgo: hour, input });
+  expect(await sweep(undefined, false)).toBe(0);
+});
 
 test("an expired artifact stays while an unfinished Run has it as an input", async () => {
   const ref = await stored("a", 1);

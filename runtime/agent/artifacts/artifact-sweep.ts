@@ -15,6 +15,7 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
+import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { isSourceEntry, runUidOf } from "#stores/location.ts";
 import type { ArtifactStore, CacheStore, StoredRun } from "#stores/port.ts";
 import { isUploadEntry, uploadTargets } from "#stores/uploads.ts";
@@ -27,9 +28,7 @@ export interface SweepDeps {
   readonly logger: Logger;
   readonly store: ArtifactStore;
   readonly namespace: string;
-  /**
-   * Set by the controller. An agent cannot discover this, because a missing API may also be an outage or an upgrade.
-   */
+  /** Whether the archive was enabled when the Pod was created. A missing API is then an outage or an upgrade. */
   readonly hasArchive?: boolean | undefined;
 }
 
@@ -188,18 +187,33 @@ type Entries<T> = AsyncIterable<T> | Iterable<T>;
 
 /** Yields the entries to which no archived run refers. */
 async function* notInArchive(
-  { client, namespace, hasArchive }: SweepDeps,
+  deps: SweepDeps,
   allEntries: Entries<StoredRun>,
   signal: AbortSignal,
 ): AsyncGenerator<StoredRun> {
-  if (!hasArchive) return yield* allEntries;
-
   for await (const entries of chunks(allEntries, maxReviewedEntries)) {
-    const body: ReferenceReview = { spec: { entries: entries.map(({ runUid }) => runUid) } };
+    const review = await askArchive(deps, { entries: entries.map(({ runUid }) => runUid) }, signal);
+    const unreferenced = new Set(review?.status?.unreferenced);
+    yield* entries.filter(({ runUid }) => review === undefined || unreferenced.has(runUid));
+  }
+}
+
+/**
+ * Returns undefined if the cluster has no archive. An agent without `hasArchive` asks too, because its Pod can keep
+ * running for hours after an operator has enabled the archive.
+ */
+export async function askArchive(
+  { client, namespace, hasArchive }: SweepDeps,
+  spec: ReferenceReview["spec"],
+  signal: AbortSignal,
+): Promise<ReferenceReview | undefined> {
+  try {
     const path = referenceReviewsPath(namespace);
-    const { status } = await client.transport.request<ReferenceReview>({ method: "POST", path, body, signal });
-    const unreferenced = new Set(status?.unreferenced);
-    yield* entries.filter(({ runUid }) => unreferenced.has(runUid));
+    return await client.transport.request<ReferenceReview>({ method: "POST", path, body: { spec }, signal });
+  } catch (error) {
+    // Without an archive, the chart installs neither the API nor the agent's permission for it.
+    if (!hasArchive && (isNotFound(error) || isForbidden(error))) return undefined;
+    throw error;
   }
 }
 

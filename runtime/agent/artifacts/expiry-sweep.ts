@@ -1,4 +1,4 @@
-import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive/references.ts";
+import { maxReviewedEntries } from "#api/archive/references.ts";
 import { type ArtifactLifetime, callerOf, lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -8,7 +8,7 @@ import { createSummaryClient } from "#kube/client.ts";
 import { ArtifactClaims } from "#stores/artifact-claims.ts";
 import type { StoredRun } from "#stores/port.ts";
 import { timestamp } from "#util/time.ts";
-import { chunks, listObjects, pages, type SweepDeps, scanOrder } from "./artifact-sweep.ts";
+import { askArchive, chunks, listObjects, pages, type SweepDeps, scanOrder } from "./artifact-sweep.ts";
 
 /**
  * Removes the artifacts that have expired or that users have deleted, and leaves the logs of their Runs. Nothing is
@@ -34,7 +34,7 @@ export async function sweepExpiredArtifacts(
   const claims = new ArtifactClaims(entries, cutoff);
   await addClusterClaims(deps, claims, signal);
   // The archive comes last, because a run is archived before it leaves the cluster.
-  if (deps.hasArchive) await addArchiveClaims(deps, claims, { entries, cutoff }, signal);
+  await addArchiveClaims(deps, claims, { entries, cutoff }, signal);
 
   let removed = 0;
   for (const entry of listed) {
@@ -87,7 +87,7 @@ async function readLifetimes(
 }
 
 async function addArchiveClaims(
-  { client, namespace }: SweepDeps,
+  deps: SweepDeps,
   claims: ArtifactClaims,
   { entries: allEntries, cutoff }: { readonly entries: readonly string[]; readonly cutoff: number },
   signal: AbortSignal,
@@ -95,9 +95,10 @@ async function addArchiveClaims(
   const releasedInCluster = claims.releasedEntries();
   for await (const entries of chunks(allEntries, maxReviewedEntries)) {
     const released = entries.filter((entry) => releasedInCluster.has(entry));
-    const body: ReferenceReview = { spec: { entries, expiry: { cutoff: timestamp(cutoff), released } } };
-    const path = referenceReviewsPath(namespace);
-    const { status } = await client.transport.request<ReferenceReview>({ method: "POST", path, body, signal });
+    const review = await askArchive(deps, { entries, expiry: { cutoff: timestamp(cutoff), released } }, signal);
+    if (review === undefined) return;
+
+    const { status } = review;
     if (status?.artifacts === undefined)
       throw new Error("the response of the run-extension-api does not list which artifacts are needed");
 
