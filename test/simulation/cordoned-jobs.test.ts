@@ -1,8 +1,8 @@
 /** Jobs and sessions on a cordoned node, in a cluster where a new Pod takes a minute to start. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
-import { annotations } from "#api/labels.ts";
-import { runs } from "#api/resources.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { runs, workflowRuns } from "#api/resources.ts";
 import { isReady } from "#controllers/pods.ts";
 import * as cordon from "#controllers/runtime-pool/cordon.ts";
 import { pods } from "#kube/builtin.ts";
@@ -97,4 +97,25 @@ test("a session stays on its Pod until the eviction, and keeps the included stor
   await setNode(simulation, "open", metadata.name);
   expect(session()?.metadata.annotations?.[annotations.saveExpected]).toBeUndefined();
   expect(session()?.status).toMatchObject({ phase: "Ready", attempt: 1 });
+});
+
+// `kubectl drain` evicts an idle Pod at once, before the controller can protect a job that is starting there.
+test.each<[string, (simulation: Simulation) => unknown]>([
+  ["its workspace is bound", (simulation) => simulation.workspace()?.status?.boundPod],
+  ["its Run is scheduled", ({ cluster }) => cluster.objects(runs)[0]?.status?.assignedPod],
+  ["its Run is claimed", ({ cluster }) => cluster.objects(runs)[0]?.status?.phase === "Running"],
+  ["its first step has started", ({ started }) => started.length > 0],
+])("a job succeeds if its Pod is evicted as soon as %s", async (_, isDue) => {
+  using simulation = await createSavingSimulation({}, 5000);
+  await simulation.until(() => simulation.pods()[0]?.metadata.labels?.[labels.evictable], 1000);
+  const jobs = { build: { "runs-on": "bash", steps: [write, read] } };
+  await simulation.cluster.user.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
+  await simulation.until(() => isDue(simulation), 1);
+  const [evicted] = simulation.pods();
+  await simulation.deletePods();
+  await simulation.elapse(1000);
+  // The included store can be on the same node, and must wait for the save after the step.
+  if (simulation.started.length > 0) await (await simulation.store.open(`${evicted?.metadata.uid}.pending`)).close();
+
+  await simulation.expectToContinue();
 });
