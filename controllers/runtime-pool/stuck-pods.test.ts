@@ -4,11 +4,19 @@ import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";
 import { observeStuckPods } from "./stuck-pods.ts";
 
-function planOf({ unreadyAt = 10_000, now = 100_000, replicas = 1, holder = undefined as string | undefined }) {
+function planOf({
+  unreadyAt = 10_000,
+  now = 100_000,
+  replicas = 1,
+  restartCount = 0,
+  holder = undefined as string | undefined,
+}) {
   const status = {
     phase: "Running",
     conditions: [{ type: "Ready", status: "False", lastTransitionTime: timestamp(unreadyAt) }],
-    initContainerStatuses: [{ name: "runtimed", ready: false, state: { running: { startedAt: timestamp(1000) } } }],
+    initContainerStatuses: [
+      { name: "runtimed", ready: false, restartCount, state: { running: { startedAt: timestamp(1000) } } },
+    ],
   };
   const pods = [{ pod: { metadata: { name: "p" }, status } as Pod, activeRuns: 0, holdsWorkspace: false, holder }];
   return timed(now, (time) => observeStuckPods({ set: { spec: { replicas } } as ReplicaSet, pods }, time));
@@ -17,6 +25,12 @@ function planOf({ unreadyAt = 10_000, now = 100_000, replicas = 1, holder = unde
 test("an empty Pod that stays unready is replaced", () => {
   expect(planOf({ now: 99_000 })).toEqual({ changes: [], nextDeadlineMs: 1000 });
   expect(planOf({}).changes).toMatchObject([{ kind: "shrink", replicas: 0, onlyIfIdle: true }]);
+});
+
+test("an empty Pod whose restarted agent stays unready is replaced", () => {
+  const restarted = { unreadyAt: 0, restartCount: 1 };
+  expect(planOf({ ...restarted, now: 90_000 })).toEqual({ changes: [], nextDeadlineMs: 1000 });
+  expect(planOf(restarted).changes).toMatchObject([{ kind: "shrink", replicas: 0, onlyIfIdle: true }]);
 });
 
 test.for([

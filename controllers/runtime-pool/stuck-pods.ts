@@ -40,12 +40,17 @@ export function observeStuckPods(current: ObservedState["current"], { now, hasPa
   };
 }
 
-/** Undefined for a Pod that has never been ready, because its replacement would have the same problem. */
+/**
+ * Undefined for a Pod whose first agent has never been ready, because its replacement would have the same problem. A
+ * restarted agent can have a problem that a new Pod would not have, such as an executor from an older image.
+ */
 function unreadySince({ status }: Pod): number | undefined {
   const agent = status?.initContainerStatuses?.find(({ name }) => name === podContainers.agent);
   const ready = findCondition(status?.conditions, "Ready");
   if (agent?.ready !== false || ready?.status !== "False") return undefined;
 
   const since = parseTime(ready.lastTransitionTime ?? undefined) ?? 0;
-  return since > (parseTime(agent.state?.running?.startedAt) ?? since) ? since : undefined;
+  const startedAt = parseTime(agent.state?.running?.startedAt);
+  if (startedAt === undefined) return undefined;
+  return since > startedAt || agent.restartCount > 0 ? Math.max(since, startedAt) : undefined;
 }
