@@ -15,8 +15,11 @@ export const maxLaterRuns = 500;
 export const continuedUid = ({ spec, status }: WorkflowRun): string | undefined =>
   status?.reuse?.uid ?? spec.reuse?.uid;
 
-/** A run that has continued another run. If only its record was found, it has nothing but the recorded fields. */
-export type LaterRun = WorkflowRun & { readonly isOnlyRecorded?: true };
+/**
+ * A run that has continued another run. If only its record was found, it has nothing but the recorded fields, and
+ * `recordedIn` names the run that has the record.
+ */
+export type LaterRun = WorkflowRun & { readonly recordedIn?: string };
 
 /**
  * Returns the run that has continued a run, directly or through other runs. If there are several, a regular run takes
@@ -35,14 +38,15 @@ export function continuationOf(
   for (const each of chain) {
     const found = [each.metadata.uid, each.status?.restoredFrom?.uid].flatMap((uid) => (uid ? runsAfter(uid) : []));
     const missing = recordsOf(each).filter(({ uid }) => !found.some(({ metadata }) => metadata.uid === uid));
-    for (const later of [...found.filter(mayStartJobs).filter(counts), ...missing.map(recordedRun)]) chain.add(later);
+    for (const later of found.filter(mayStartJobs).filter(counts)) chain.add(later);
+    for (const record of missing) chain.add(recordedRun(record, each));
   }
 
   const createdAt = ({ metadata }: WorkflowRun) => parseTime(metadata.creationTimestamp) ?? 0;
   const later = [...chain].slice(1).filter((each) => runsUnfinishedJob(each, run));
   const regular = later.filter((each) => !isTrial(each));
   const candidates = (regular.length > 0 ? regular : later).sort((a, b) => createdAt(a) - createdAt(b));
-  return candidates.findLast((each) => !each.isOnlyRecorded && !hasEndedWithoutSuccess(each)) ?? candidates.at(-1);
+  return candidates.findLast((each) => !each.recordedIn && !hasEndedWithoutSuccess(each)) ?? candidates.at(-1);
 }
 
 /** A run that has ended without a confirmed plan has continued nothing. */
@@ -70,10 +74,10 @@ function recordsOf(run: WorkflowRun): ContinuationRecord[] {
   }
 }
 
-const recordedRun = ({ name, uid, trial }: ContinuationRecord): LaterRun => ({
+const recordedRun = ({ name, uid, trial }: ContinuationRecord, { metadata }: WorkflowRun): LaterRun => ({
   metadata: { name, uid },
   spec: trial ? { trial: {} } : {},
-  isOnlyRecorded: true,
+  recordedIn: metadata.name,
 });
 
 /** Returns the annotation with which a run remembers its continuation, unless there is nothing to add. */
@@ -106,7 +110,7 @@ export const hasEndedWithoutSuccess = ({ status }: WorkflowRun): boolean =>
 export function describeOutcome(later: LaterRun): string {
   const leftOut = plannedJobs(later, "LeaveOut");
   const trial = leftOut.length > 0 ? `a trial without ${listOf(leftOut, 3)}, ` : "a trial, ";
-  const phase = later.isOnlyRecorded ? "no longer in the cluster" : (later.status?.phase ?? "Pending");
+  const phase = later.recordedIn ? "no longer in the cluster" : (later.status?.phase ?? "Pending");
   return `(${isTrial(later) ? trial : ""}${phase})`;
 }
 

@@ -83,7 +83,7 @@ export async function whereWorkContinues(run: WorkflowRun, cluster: ClusterConte
     commandLine(["get", name], cluster),
   ];
   const showLater = (later: LaterRun): string[] =>
-    later.isOnlyRecorded ? [`${describeContinuation(later)}.`] : show(describeContinuation(later), lookupName(later));
+    later.recordedIn ? [`${describeContinuation(later)}.`] : show(describeContinuation(later), lookupName(later));
 
   const caller = callerOf(run);
   if (caller !== undefined) {

@@ -2,6 +2,7 @@
 
 import { callerOf } from "#api/artifacts/expiry.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import { describeContinuation, type LaterRun } from "#api/workflows/continuation.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
@@ -36,7 +37,9 @@ export function whyNotReusable(
   // A regular run cannot use the results of a trial, so it has to repeat that work.
   if (continuation === undefined || (isTrial(continuation) && !isTrial({ spec }))) return undefined;
 
-  const otherwise = continuation.isOnlyRecorded ? " if it is archived, or start a run without reuse" : "";
+  const otherwise = continuation.recordedIn
+    ? ` if it is archived, or remove its record with "kubectl annotate workflowrun ${continuation.recordedIn} -n ${earlier.metadata.namespace} ${annotations.continuedBy}-" to repeat that work`
+    : "";
   return `${describeContinuation(continuation, earlier.metadata.name)}, so its work could be done twice; reuse ${continuation.metadata.name} instead${otherwise}`;
 }
 

@@ -154,6 +154,14 @@ test("a deleted continuation still protects its results without an archive", () 
 
     await start(fixture, "regular", { reuse });
     expect(await startedJobs(fixture, "regular")).toEqual(isTrial ? ["report"] : []);
+    if (isTrial) return;
+
+    const command = `kubectl annotate workflowrun first -n ${namespace} ${annotations.continuedBy}-`;
+    expect((await fixture.status("regular")).message).toContain(command);
+    const removal = { metadata: { annotations: { [annotations.continuedBy]: null } } };
+    await fixture.plane.client.of(workflowRuns).patch(named("first"), removal);
+    await start(fixture, "anyway", { reuse });
+    expect(await startedJobs(fixture, "anyway")).toEqual(["report"]);
   }));
 
 test("a run whose confirmation was not stored continues later, or has continued nothing", () =>

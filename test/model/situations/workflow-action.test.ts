@@ -46,7 +46,7 @@ function requestIn({
   const continuation = {
     metadata: { name: "later", uid: "later" },
     spec: {},
-    ...(continuedBy === "a deleted run" && { isOnlyRecorded: true }),
+    ...(continuedBy === "a deleted run" && { recordedIn: "earlier" }),
   };
   return planRequest(
     actionOf(spec),
