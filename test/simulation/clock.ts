@@ -1,11 +1,11 @@
 import type { Transform } from "node:stream";
-import { createDeflateRaw, createGunzip, createGzip } from "node:zlib";
+import { createDeflateRaw, createGunzip, createGzip, createZstdCompress, createZstdDecompress } from "node:zlib";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 /** The chunks that zlib is processing. Simulated files are too small for backpressure, so every chunk completes. */
 const compressing = new Set<Promise<void>>();
 
-for (const stream of [createGzip(), createGunzip(), createDeflateRaw()]) {
+for (const stream of [createGzip(), createGunzip(), createDeflateRaw(), createZstdCompress(), createZstdDecompress()]) {
   const prototype: Transform = Object.getPrototypeOf(stream.destroy());
   const transform = prototype._transform;
   prototype._transform = function (this: Transform, chunk, encoding, callback) {
