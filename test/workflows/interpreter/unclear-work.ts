@@ -9,9 +9,11 @@ import { hasStatusFunction, holds } from "./expressions.ts";
 import { isPause } from "./gate.ts";
 import { dependenciesOf, needsOf, required } from "./state.ts";
 
+type Part = JobSpec | StepSpec;
+
 /** A step or a job with a status function, after at least one gate that asks a question. */
 export interface LaterWork {
-  readonly part: JobSpec | StepSpec;
+  readonly part: Part;
   readonly gates: readonly EarlierGate[];
 }
 
@@ -38,16 +40,24 @@ function endsWithQuestion(program: Program, { uses = "", steps = [] }: JobSpec):
   return isQuestion(steps.at(-1)) || called.some(([id, job]) => isLast(id) && endsWithQuestion(program, job));
 }
 
-/** Whether a gate can ask after a failure, and no later step of its job depends on the answer. */
+/** Whether a gate can ask after a failure, and no later work in its job or called Workflow depends on the answer. */
 function hidesAnswer(program: Program, { uses = "", steps = [] }: JobSpec): boolean {
-  const hides = (gate: StepSpec, index: number) => {
-    const asksAfter = (failure: boolean) => isTrueAfter(statusPartOf(gate.if), failure);
-    const usesAnswer = (later: StepSpec) =>
-      hasStatusFunction(later.if) ? `${later.if}`.includes(`steps.${gate.id}.`) : asksAfter(false);
-    return isQuestion(gate) && asksAfter(true) && !steps.slice(index + 1).some(usesAnswer);
-  };
-  const called = Object.values(program.workflows[uses]?.jobs ?? {});
-  return steps.some(hides) || called.some((job) => hidesAnswer(program, job));
+  const called = Object.entries(program.workflows[uses]?.jobs ?? {});
+  const stepHides = (gate: StepSpec, index: number) =>
+    isQuestion(gate) && isAnswerUnused(gate, `steps.${gate.id}.`, steps.slice(index + 1));
+  function jobHides([id, job]: [string, JobSpec]): boolean {
+    const dependents = called.map(([, other]) => other).filter((other) => needsOf(other).includes(id));
+    return endsWithQuestion(program, job) && isAnswerUnused(job, `needs.${id}.`, dependents);
+  }
+
+  return steps.some(stepHides) || called.some(jobHides) || called.some(([, job]) => hidesAnswer(program, job));
+}
+
+/** @param reference begins each expression that reads the gate's result */
+function isAnswerUnused(gate: Part, reference: string, later: readonly Part[]): boolean {
+  const usesAnswer = (part: Part) =>
+    hasStatusFunction(part.if) ? `${part.if}`.includes(reference) : canAskAfter(gate.if, false);
+  return canAskAfter(gate.if, true) && !later.some(usesAnswer);
 }
 
 export const workflowsOf = ({ run, workflows }: Program): WorkflowSpec[] => [
@@ -98,16 +108,17 @@ export const statusPartOf = (condition: JobSpec["if"]): string =>
 const isTrueAfter = (condition: string, failure: boolean): boolean =>
   holds(condition, {}, { success: !failure, failure, cancelled: false });
 
+/** A gate's condition can also be true because it mentions an earlier rejection. */
+const canAskAfter = (condition: JobSpec["if"], failure: boolean): boolean =>
+  `${condition}`.includes(" || needs.") || isTrueAfter(statusPartOf(condition), failure);
+
 export function isUnclear({ part, gates }: LaterWork): boolean {
   const condition = statusPartOf(part.if);
   return gates.some((gate) => {
     if (`${part.if}`.includes(gate.result)) return false;
 
-    // A gate's condition can also be true because it mentions an earlier rejection.
-    const mentionsFailure = `${gate.condition}`.includes(" || needs.");
     const asksAfter = [false, true].filter(
-      (failure) =>
-        mentionsFailure || (failure && gate.hidesAnswer) || isTrueAfter(statusPartOf(gate.condition), failure),
+      (failure) => (failure && gate.hidesAnswer) || canAskAfter(gate.condition, failure),
     );
     const runsIfApproved = asksAfter.some((failure) => isTrueAfter(condition, failure));
     if (!runsIfApproved || !isTrueAfter(condition, true)) return false;
