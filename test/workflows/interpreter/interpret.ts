@@ -169,8 +169,7 @@ function runAttempt(
   function* act(): Task {
     for (const { atMs, action, hasReviewedNothing } of actions) {
       yield time.after(Math.max(0, atMs - time.now));
-      const endedJobs = run.jobs.size;
-      yield anyOf(time.latency(), () => time.actsAtJobEnd && run.jobs.size > endedJobs);
+      yield time.actionLatency();
       applied.add(`run: ${action}`);
       switch (action) {
         case "Resume":

@@ -76,6 +76,7 @@ export function* runWorkflow(state: RunState, prepare?: (run: RunState) => Task<
       ...result,
       runAttempt: run.attempt,
     });
+    time.noteJobEnd();
   }
 
   yield allOf(...Object.entries(workflow.jobs).map(([id, job]) => time.spawn(finish(id, job))));
@@ -176,6 +177,7 @@ function* runMatrix(whole: Instance, id: string): Task<JobResult> {
     if (job.steps !== undefined) yield anyOf(isCancelled, canStartWork(run));
 
     const result = yield* runInstance({ ...whole, key, contexts, isCancelled, isHeld, limits });
+    run.time.noteJobEnd();
     const isFailFastVictim = failedFast && !wasReplaced(result) && ["Cancelled", "Skipped"].includes(result.phase);
     if (isHeld()) run.applied.add("matrix: fail-fast");
 

@@ -25,8 +25,8 @@ export const uniformTiming =
 
 export interface TimingOptions {
   /**
-   * If a job ends while a WorkflowAction is pending, the WorkflowAction is the next event. This happens when one
-   * reconcile observes both, but independent latencies almost never end at the same time.
+   * If a job or a matrix instance ends while a WorkflowAction is pending, the WorkflowAction can be the next event.
+   * This happens when one reconcile observes both, but independent latencies almost never end at the same time.
    */
   readonly actsAtJobEnd?: boolean;
 }
@@ -46,7 +46,9 @@ interface TaskState {
  */
 export class Timeline {
   now = 0;
-  readonly actsAtJobEnd: boolean;
+  readonly #actsAtJobEnd: boolean;
+  /** How often the end of a job has made the pending WorkflowActions take effect. */
+  #actionTriggers = 0;
   readonly #timing: Timing;
   readonly #root: TaskState;
   #current: TaskState;
@@ -56,7 +58,7 @@ export class Timeline {
   readonly #deadlines = new Set<number>();
 
   constructor(timing: Timing, { actsAtJobEnd = false }: TimingOptions = {}) {
-    this.actsAtJobEnd = actsAtJobEnd;
+    this.#actsAtJobEnd = actsAtJobEnd;
     this.#timing = timing;
     this.#root = this.#newState("");
     this.#current = this.#root;
@@ -94,6 +96,17 @@ export class Timeline {
   /** Like {@link latency}, for requests that are not always needed. */
   possibleLatency(requests: number): Predicate {
     return this.latency(this.#random.chance(0.5) ? requests : 0);
+  }
+
+  /** Like {@link latency}, for a WorkflowAction on its way to a run. See {@link TimingOptions.actsAtJobEnd}. */
+  actionLatency(): Predicate {
+    const triggers = this.#actionTriggers;
+    return anyOf(this.latency(), () => this.#actionTriggers > triggers);
+  }
+
+  /** Records that a job or a matrix instance ends now. */
+  noteJobEnd(): void {
+    if (this.#actsAtJobEnd && this.winsTie()) this.#actionTriggers++;
   }
 
   /** Chooses whether an event takes effect before another event at the same time. */

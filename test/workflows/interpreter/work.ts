@@ -126,7 +126,7 @@ function* runCall(
   run.applied.add("job: calls a Workflow");
   function* propagateStop(): Task {
     yield isCancelled;
-    yield run.time.latency();
+    yield run.time.actionLatency();
   }
 
   const timeoutMs = timeoutOf(workflow);
