@@ -37,7 +37,7 @@ export async function unpackArtifact(
   directory: string,
   { limits, signal, reserve = unlimitedSpace, onFile }: UnpackOptions,
 ): Promise<void> {
-  await files.makeDirectory(directory, 0o750);
+  await files.makeDirectory(directory);
   // It is unpacked while it downloads, because a copy of the archive would need as much space again.
   await reserve(ref.sizeBytes, (claim) =>
     download(store, ref, signal, (bytes) => unpackTarGz(files, bytes, directory, limits, { claim, onFile })),

@@ -78,10 +78,10 @@ test("a file is copied to its path, a directory is extracted into its path", asy
     { ref: s.directory, path: "tools" },
   ]);
   expect(await read(s.files, "in/deep/dist.tgz")).toBe("the file");
-  expect(await s.files.stat(`${work}/in/deep/dist.tgz`)).toMatchObject({ mode: 0o640 });
+  expect(await s.files.stat(`${work}/in/deep/dist.tgz`)).toMatchObject({ mode: 0o644 });
   expect(await read(s.files, "tools/sub/data")).toBe("data");
-  expect(await s.files.stat(`${work}/tools/run`)).toMatchObject({ mode: 0o750 });
-  expect(await s.files.stat(`${work}/tools/sub/data`)).toMatchObject({ mode: 0o640 });
+  expect(await s.files.stat(`${work}/tools/run`)).toMatchObject({ mode: 0o755 });
+  expect(await s.files.stat(`${work}/tools/sub/data`)).toMatchObject({ mode: 0o644 });
 });
 
 test("a Run without a workspace gets its inputs in its own directory", async () => {

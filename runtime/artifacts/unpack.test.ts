@@ -74,15 +74,15 @@ test("extracts files and directories with their content, and keeps the executabl
     { path: "notes", content: "n", mode: 0o4777 & 0o666 },
   );
   expect(await contents(await unpack(archive), "/w/target")).toEqual({
-    bin: "750 /",
-    "bin/run": "750 #!",
-    notes: "640 n",
+    bin: "755 /",
+    "bin/run": "755 #!",
+    notes: "644 n",
   });
 });
 
 test("ignores the set-user-ID and write bits in an archive", async () => {
   const files = await unpack(tarGz({ path: "f", content: "x", mode: 0o6777 }));
-  expect(await files.stat("/w/target/f")).toMatchObject({ mode: 0o750 });
+  expect(await files.stat("/w/target/f")).toMatchObject({ mode: 0o755 });
 });
 
 test("creates directories that the archive does not list", async () => {
@@ -356,8 +356,8 @@ test("packing and unpacking restores the same tree", async () => {
     ]);
   expect(await plain(target)).toEqual(await plain(source));
   expect(Buffer.from(await files.readFile(`${target}/data`, 1e6)).equals(Buffer.alloc(700_001, "data"))).toBe(true);
-  expect(await files.stat(`${target}/run.sh`)).toMatchObject({ mode: 0o750 });
-  expect(await files.stat(`${target}/data`)).toMatchObject({ mode: 0o640 });
+  expect(await files.stat(`${target}/run.sh`)).toMatchObject({ mode: 0o755 });
+  expect(await files.stat(`${target}/data`)).toMatchObject({ mode: 0o644 });
 });
 
 const changed = new Date("2021-03-04T05:06:07Z");

@@ -8,10 +8,9 @@ import { mapArtifactErrors } from "#stores/errors.ts";
 import { readTarGz, type Visit } from "#stores/read-tar.ts";
 import { Guard } from "#stores/tar-guard.ts";
 
-/** Files are readable by the Run's user and group only; executables may be executed by both. */
-export const stagedFileMode = 0o640;
-export const executableMode = 0o750;
-const directoryMode = 0o750;
+/** The modes of a Git checkout. Steps copy them into the archives and images that they build. */
+export const stagedFileMode = 0o644;
+export const executableMode = 0o755;
 
 interface TarOptions {
   /** Accepts the paths that `tar -c .` writes, for archives that users create. */
@@ -47,7 +46,7 @@ export async function unpackTarGz(
     if (parent !== lastParent) {
       // An earlier file may have the name of this directory.
       await writes.flush();
-      await mapArtifactErrors(entry.path, () => files.makeDirectory(parent, directoryMode));
+      await mapArtifactErrors(entry.path, () => files.makeDirectory(parent));
       lastParent = parent;
     }
 

@@ -20,7 +20,7 @@ test("an archive from `tar -c .` is unpacked", async () => {
   const archive = tarGz({ path: "./", type: "Directory" }, { path: "./run", mode: 0o755 }, { path: "./lib/a" });
   await unpackInlineArchive(files, archive.toString("base64"), "/w/source", signal);
   expect(await names(files, "/w/source")).toEqual(["lib", "run"]);
-  expect((await files.stat("/w/source/run"))?.mode).toBe(0o750);
+  expect((await files.stat("/w/source/run"))?.mode).toBe(0o755);
 });
 
 const hostile: Record<string, readonly [readonly RawEntry[], string]> = {
