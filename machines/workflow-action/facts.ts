@@ -73,7 +73,9 @@ export interface LastAttempt extends Subject {
   readonly hasWorkflow: boolean;
 }
 
-export interface RetryRequest extends RetrySelector, LastAttempt {}
+export interface RetryRequest extends RetrySelector, LastAttempt {
+  readonly setsInputs: boolean;
+}
 
 export interface Retry extends RetrySelector, NeededArtifacts, ReusedArtifacts, PartialJobs {
   readonly jobIds: readonly string[];

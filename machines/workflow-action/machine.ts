@@ -166,9 +166,9 @@ export const workflowActionMachine = setup({
     runIsNested: (_, { parent }: facts.LastAttempt) => parent !== undefined,
     /** The run has neither succeeded nor failed. */
     runHasNotEnded: (_, { phase }: facts.LastAttempt) => !hasEnded(phase),
-    /** The run succeeded, and the Retry does not set both restartSuccessful and a selector. */
-    succeededAndNoRestart: (_, { phase, restartSuccessful, selector }: facts.RetryRequest) =>
-      phase === "Succeeded" && !(restartSuccessful && selector !== ""),
+    /** The run succeeded, and the Retry sets neither an input, nor both restartSuccessful and a selector. */
+    succeededAndNoRestart: (_, { phase, setsInputs, restartSuccessful, selector }: facts.RetryRequest) =>
+      phase === "Succeeded" && !setsInputs && !(restartSuccessful && selector !== ""),
     /** The run never started, or the saved copy of its Workflow was deleted. */
     runHasNoJobGraph: (_, { hasJobs, hasWorkflow }: facts.LastAttempt) => !hasJobs || !hasWorkflow,
     /** The request has a selector, which matches no waiting gate. */
@@ -325,7 +325,7 @@ export const workflowActionMachine = setup({
             guard: { type: "succeededAndNoRestart", params: ({ event }) => event },
             target: "Failed",
             actions: reject("NothingToRetry", facts.succeeded),
-            description: "The run succeeded, and the Retry selects no successful job.",
+            description: "The run succeeded, and the Retry sets no input and selects no successful job.",
             meta: { writer: "controller", reason: "NothingToRetry" },
           },
           {

@@ -25,8 +25,13 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionCon
     runReason: snapshot.context.status.reason,
     now,
   }),
-  RETRY_REQUESTED: (request) =>
-    request.action.spec.action === "Retry" ? { ...retryOptions(request), ...lastAttempt(request) } : undefined,
+  RETRY_REQUESTED(request) {
+    const { action, retry } = request.action.spec;
+    if (action !== "Retry") return undefined;
+
+    const setsInputs = Object.keys(retry?.inputs ?? {}).length > 0;
+    return { ...retryOptions(request), ...lastAttempt(request), setsInputs };
+  },
   SELECTOR_INVALID: ({ parsed, now }) => (parsed?.ok === false ? { message: parsed.message, now } : undefined),
   STOP_REQUESTED: (request) => (request.action.spec.action === "Stop" ? gates(request) : undefined),
   RESUME_REQUESTED(request) {

@@ -64,7 +64,7 @@ export interface Verdict {
 
 export function judge(run: FinishedRun, objects: StoredObjects, { retry = {}, skip }: Request): Verdict {
   const { program, stored: old, phase } = run;
-  const restarts = retry.restartSuccessful && retry.nodeFieldSelector;
+  const restarts = (retry.restartSuccessful && retry.nodeFieldSelector) || Object.keys(retry.inputs ?? {}).length > 0;
   if (phase === "Succeeded" && !skip && !restarts) return { reasons: ["NothingToRetry"] };
 
   const applied = new Set<string>();

@@ -47,10 +47,11 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     if (!["Suspend", "Resume", "Stop", "Terminate"].includes(verb)) return "UnsupportedAction";
     return terminal.includes(phase) && "WorkflowCompleted";
   },
-  RETRY_REQUESTED({ parent, phase, selector, restartSuccessful, hasJobs, hasWorkflow }) {
+  RETRY_REQUESTED({ parent, phase, selector, restartSuccessful, setsInputs, hasJobs, hasWorkflow }) {
     if (parent) return "NothingToRetry";
     if (!terminal.includes(phase)) return "WorkflowNotCompleted";
-    return !(hasJobs && hasWorkflow && (phase === "Failed" || (selector && restartSuccessful))) && "NothingToRetry";
+    const mayRun = phase === "Failed" || setsInputs || (selector && restartSuccessful);
+    return !(hasJobs && hasWorkflow && mayRun) && "NothingToRetry";
   },
   SELECTOR_INVALID: () => "InvalidNodeFieldSelector",
   STOP_REQUESTED: ({ selector, matching }) => selector !== "" && !matching[0] && "NothingToStop",

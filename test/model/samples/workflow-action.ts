@@ -33,6 +33,7 @@ export const resume = {
 export const retry = {
   type: "RETRY_REQUESTED",
   ...options,
+  setsInputs: false,
   phase: "Failed",
   hasJobs: true,
   hasWorkflow: true,
@@ -169,6 +170,7 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...retry, phase: "Succeeded", selector },
     { ...retry, phase: "Succeeded", restartSuccessful: true },
     { ...retry, phase: "Succeeded", selector, restartSuccessful: true },
+    { ...retry, phase: "Succeeded", setsInputs: true },
     { ...retry, hasJobs: false },
     { ...retry, hasWorkflow: false },
   ],

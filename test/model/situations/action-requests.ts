@@ -107,6 +107,7 @@ const waiting = ["a/ask"];
 const requester = { username: "ann" };
 const requests = [{ gate: "a/ask", request: "name=a/ask,startTime=", approvers: { users: ["ann"] } }];
 const notApprover = "gate a/ask was not approved: bo is not an approver; the gate accepts only user ann";
+const withInputs = { ...retry, setsInputs: true };
 const noJobs = { ...rerun, jobIds: [] };
 const newRegion = { ...rerun, changedInputs: ["region"], outputsUseChangedInputs: true };
 const unknownOutput = 'gate a/ask does not expect the output "no": its outputs are ok';
@@ -158,7 +159,7 @@ function fromFailedStep(
   return {
     status: { ...failed, jobs: { ...jobs, make: jobWithSteps("Failed", "Succeeded", "Failed"), ...statuses } },
     spec: { action: "Retry", retry: { fromFailedStep: true } },
-    reports: [retry, { ...planned, jobIds: ["make", "use"], partialJobs: [job] }],
+    reports: [planned === newRegion ? withInputs : retry, { ...planned, jobIds: ["make", "use"], partialJobs: [job] }],
     rejection: `job "${job.id}" cannot continue from its failed step, because ${why}`,
   };
 }
@@ -362,7 +363,15 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
   "a Retry that changes only an output": {
     status: { ...failed, jobs },
     spec: { action: "Retry", retry: { inputs: { region: "south" } } },
-    reports: [retry, { ...newRegion, jobIds: [] }],
+    reports: [withInputs, { ...newRegion, jobIds: [] }],
+  },
+  "a Retry with another input after success": {
+    status: succeeded,
+    spec: { action: "Retry", retry: { inputs: { region: "south" } } },
+    reports: [
+      { ...withInputs, phase: "Succeeded" },
+      { ...newRegion, jobIds: [] },
+    ],
   },
   "a Retry of a nested run": {
     status: failed,
@@ -418,7 +427,7 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
   "a Retry with an undeclared input": {
     status: failed,
     spec: { action: "Retry", retry: { inputs: { zone: "1" } } },
-    reports: [retry, { type: "INPUTS_INVALID", message: badInput, now }],
+    reports: [withInputs, { type: "INPUTS_INVALID", message: badInput, now }],
     rejection: badInput,
   },
   "a Retry without a failed job": {
@@ -494,7 +503,7 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
       outputs: large,
     },
     spec: { action: "Retry", retry: { inputs: { region: "south" } } },
-    reports: [retry, { ...newRegion, freeBytes: 0 }],
+    reports: [withInputs, { ...newRegion, freeBytes: 0 }],
     rejection:
       "these inputs would make the status of WorkflowRun ci too large; pass long values as artifacts, or use fewer matrix instances",
   },

@@ -91,8 +91,9 @@ function interpretRun(
   for (const [index, attempt] of attempts.entries()) {
     if (endsScenario(outcomes.at(-1))) break;
 
-    const canRetry =
-      attempt.retry?.restartSuccessful || outcomes.findLast((outcome) => outcome.jobs)?.phase === "Failed";
+    const { restartSuccessful, inputs = {} } = attempt.retry ?? {};
+    const hasFailed = outcomes.findLast((outcome) => outcome.jobs)?.phase === "Failed";
+    const canRetry = hasFailed || restartSuccessful || Object.keys(inputs).length > 0;
     const next = index === 0 ? stored : canRetry && nextAttempt(program, stored, attempt, applied);
     if (!next) {
       add({ phase: "RetryRejected" });
