@@ -17,6 +17,9 @@ import {
   withCallers,
 } from "./views.ts";
 
+/** These variables are paths, which differ between attempts and between the simulated Pods. */
+const pathVariable = /^(GITHUB_|RUNNER_TEMP$)/;
+
 export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
   /**
    * The UIDs of the Runs of discarded job attempts, and the names of their workspaces, which hold their variables. Each
@@ -38,7 +41,7 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
    */
   const ignored = new Set<string | undefined>();
 
-  /** The variables with which each Run first started, by UID. Those named `GITHUB_*` are paths for one attempt. */
+  /** The variables with which each Run first started, by UID. */
   const firstVariables = new Map<string, Readonly<Record<string, string>>>();
 
   const runsOf = (job: JobView) =>
@@ -118,7 +121,7 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
       else
         check(
           `Run ${run.metadata.name}`,
-          Object.keys(env).filter((name) => !name.startsWith("GITHUB_") && env[name] !== first[name]),
+          Object.keys(env).filter((name) => !pathVariable.test(name) && env[name] !== first[name]),
         );
     },
     change: onRunUpdate((workflowRun, old) => {
