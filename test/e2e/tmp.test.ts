@@ -108,11 +108,11 @@ test.runIf(hasLandlock)("a session or a function can use /tmp only in an isolate
   await using own = await testNamespace("tmp-services");
   await readyRuntime(adminClient(), bashRuntime(own.name));
   await using cluster = await connect({ kubeconfig: inject("kubeconfig"), namespace: own.name });
-  const usesTmpdir = 'echo data > "$TMPDIR/report.txt" && [[ $JAVA_TOOL_OPTIONS = *"$TMPDIR"* ]]';
+  const usesTmpdir = 'echo data > "$TMPDIR/report.txt"';
   const usesTmp = "echo data > /tmp/report.txt";
 
   await using shared = await cluster.openSession({ runtime: "bash" });
-  expect(await shared.exec(usesTmpdir)).toMatchObject({ exitCode: 0 });
+  expect(await shared.exec(`${usesTmpdir} && [[ $JAVA_TOOL_OPTIONS = *"$TMPDIR"* ]]`)).toMatchObject({ exitCode: 0 });
   expect(await shared.exec(usesTmp)).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining("/tmp/report.txt: Permission denied"),
