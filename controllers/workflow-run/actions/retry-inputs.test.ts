@@ -121,14 +121,18 @@ test("inputs that change no value do not affect the rest of the Retry", async ()
   expect(await phases()).toEqual(["build Succeeded", "deploy Running", "report Waiting"]);
 });
 
-test("inputs do not reopen a successful run, and a selector does not keep jobs that used the old value", async () => {
+test("a selector does not keep jobs that used the old value, and only a changed input reopens a successful run", async () => {
   await failed();
   const result = await retry({ note: "second" }, { nodeFieldSelector: "job=deploy" });
   expect(result).toMatchObject({ phase: "Succeeded" });
   await fixture.finish("ci", "deploy", "one");
   await fixture.finish("ci", "report", "one");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
-  expect(await retry({ note: "third" })).toMatchObject({ phase: "Failed", reason: "NothingToRetry" });
+  expect(await retry({ note: "second" })).toMatchObject({ phase: "Failed", reason: "NothingToRetry" });
+  expect(await retry({ note: "third" })).toMatchObject({ phase: "Succeeded" });
+  await fixture.plane.settle();
+  expect(await phases()).toEqual(["build Succeeded", "deploy Succeeded", "report Running"]);
+  expect((await fixture.child("ci", "report", "one"))?.spec.env).toContainEqual({ name: "KRT_EXPR_1", value: "third" });
 });
 
 /** Everything that can read an input: an `if`, a matrix, a job that calls a Workflow, and an output. */
