@@ -11,7 +11,7 @@ export const runCodeTool = {
   description:
     "Runs Python or JavaScript code as in a notebook. Variables and imports persist between calls. " +
     "Returns the output, the value of the last expression, and Matplotlib plots as images. " +
-    "Save files with relative paths, because /tmp may be denied.",
+    "Save files with relative paths, because /tmp may be unusable.",
   inputSchema: z.object({
     code: z.string(),
     language: z.enum(["python", "javascript"]).optional().describe("default: python"),

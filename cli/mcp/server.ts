@@ -20,7 +20,7 @@ export interface McpServerDeps {
 const maxEntries = 1000;
 
 /** Models write to /tmp by habit. Some clients do not show the server's instructions, so the tools repeat this. */
-const tmpAdvice = "Keep temporary files in the sandbox directory or in $TMPDIR, because /tmp may be denied.";
+const tmpAdvice = "Keep temporary files in the sandbox directory or in $TMPDIR, because /tmp may be unusable.";
 
 const textResult = (text: string, isError = false) => ({ content: [{ type: "text" as const, text }], isError });
 
@@ -80,7 +80,7 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     {
       title: "Write a file",
       description:
-        "Writes a text file, and creates any missing parent directories. Prefer a relative path, because /tmp may be denied.",
+        "Writes a text file, and creates any missing parent directories. Prefer a relative path, because /tmp may be unusable.",
       inputSchema: z.object({
         path,
         content: z.string(),
