@@ -1,11 +1,12 @@
 /** Prints the results of a Batch. */
 import { maxItemOutputBytes } from "#api/batches/limits.ts";
+import { outputDamage } from "#api/batches/output-damage.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { ErrorGrouper } from "#sdk/batch-errors.ts";
 import { batchInfoOf, changeBatch } from "#sdk/batches/batches.ts";
 import type { OutputFolder } from "#sdk/batches/output-folder.ts";
-import { outputDamage, type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
+import { type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
 import { printable } from "#sdk/text.ts";
 import { wasAbortedBy } from "../aborted.ts";
 import type { ClusterContext } from "../cluster/context.ts";

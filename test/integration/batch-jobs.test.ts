@@ -90,6 +90,23 @@ test.each([
   });
 });
 
+const damagedOutputs = [
+  ["long", "seq 100000", /the output was cut off at 256 KiB; write large results to a file/],
+  ["latin1", String.raw`printf 'caf\351'`, /the output is not UTF-8/],
+] as const;
+
+test.each(damagedOutputs)("a later job never reads changed output as data: %s", async (name, script, message) => {
+  const { each, last } = await run(`data-${name}`, jobsOf("echo a > items", script));
+  expect([each?.phase, last?.phase]).toEqual(["Failed", "Skipped"]);
+  expect((await krt("workflow", "describe", `data-${name}`)).out).toMatch(message);
+});
+
+test.each(damagedOutputs)("beside a file or an output, standard output is only a log: %s", async (name, script) => {
+  const result = `case $1 in 1) touch file;; 2) echo key=value >> "$KRUNTIME_OUTPUTS";; esac`;
+  const { last } = await run(`log-${name}`, jobsOf("seq 2 > items", `${script}; ${result}`, "ls files"));
+  expect(last?.outputs).toEqual({ text: "file" });
+});
+
 test("a reference to an artifact that a batch job cannot have is rejected", async () => {
   const jobs = jobsOf("true", "true");
   const each = { ...jobs.each, batch: { run: "true", itemsFrom: "jobs.last.artifacts.items" } };

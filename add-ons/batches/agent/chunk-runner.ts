@@ -7,7 +7,7 @@ import { type IndexSet, setOf, unite } from "#util/index-set.ts";
 import type { Segment } from "./batch-results.ts";
 import type { ItemDirectories } from "./item-directories.ts";
 import type { Item, ItemList } from "./item-list.ts";
-import { failure, type ItemEnd, resultLine, withoutSecrets } from "./item-result.ts";
+import { failure, type ItemEnd, resultLine, withExactOutput, withoutSecrets } from "./item-result.ts";
 import { ItemWorker, type WorkerContext } from "./item-worker.ts";
 import { ResultBuffer } from "./result-buffer.ts";
 
@@ -231,7 +231,7 @@ export class ChunkRunner {
     const finished = items.map(({ item, end }) => ({ index: item.index, hasFailed: end.error !== undefined }));
     const kept = (await directories?.keep(finished, firstSegmentOf(spec.number) + this.#saved.segments)) ?? [];
     for (const [at, { item, end, attempts }] of items.slice(0, kept.length).entries()) {
-      const complete = { ...end, ...kept[at] };
+      const complete = withExactOutput(item, { ...end, ...kept[at] }, masking);
       results.add(item.index, complete.error !== undefined, resultLine(item, complete, attempts, masking));
     }
   }

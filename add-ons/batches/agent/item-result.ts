@@ -2,6 +2,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { maxItemOutputBytes } from "#api/batches/limits.ts";
+import { withOutputError } from "#api/batches/output-damage.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
 import { explainExitCode } from "#api/logs/exit-message.ts";
 import { type TextMask, textMask } from "#runtime/logs/text-mask.ts";
@@ -157,4 +158,15 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
     masked: masked.size > 0 ? [...masked] : undefined,
   });
   return value === undefined ? fields : `${fields.slice(0, -1)},"value":${value}}`;
+}
+
+/**
+ * Fails an item whose only result is standard output that cannot be stored exactly, because a later job would read it
+ * as data. Beside files or outputs, standard output is only a log.
+ */
+export function withExactOutput(item: Item, end: ItemEnd, masking: Secrets): ItemEnd {
+  if (end.error !== undefined || end.files?.length || Object.keys(end.outputs ?? {}).length > 0) return end;
+
+  const { error } = withOutputError(JSON.parse(resultLine(item, end, 1, masking)));
+  return error === undefined ? end : { ...end, error };
 }

@@ -2,6 +2,7 @@
 
 import { isFromArchive } from "#api/archive/api.ts";
 import { isBatchDone } from "#api/batches/children.ts";
+import { withOutputError } from "#api/batches/output-damage.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Unnamed } from "#api/meta.ts";
@@ -20,7 +21,7 @@ import { BatchFilesError, BatchStoppedError, batchInfoOf, changeBatch, mapTtlSec
 import { findFiles, uploadFiles } from "./input-files.ts";
 import { itemFields, jsonList } from "./items.ts";
 import { OutputFolder } from "./output-folder.ts";
-import { type ResultOptions, resultPages, withOutputError } from "./results.ts";
+import { type ResultOptions, resultPages } from "./results.ts";
 import { type BatchWork, specOfWork } from "./work.ts";
 
 /**

@@ -1,8 +1,7 @@
 /** Reads the results of a Batch page by page, so that the client holds only one page at a time. */
 import { isBatchDone } from "#api/batches/children.ts";
-import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import { resultsPath } from "#api/batches/results-api.ts";
-import type { ItemResult, ResultsQuery } from "#api/gateway/batches.ts";
+import type { ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { watchObject } from "#kube/watch-object.ts";
@@ -92,28 +91,6 @@ export async function watchBatch(
   onChange: (batch: Batch) => void,
 ): Promise<void> {
   await watchObject(batches, batch.metadata, { onChange, until: isBatchDone, ...(signal && { signal }) }, context);
-}
-
-/**
- * Returns how the data that an item produced differs from its stored result, if it does. The item itself does not fail
- * for this, because only a reader knows whether standard output is data or a log.
- */
-export function outputDamage({ truncated, invalidUtf8, masked = [] }: ItemResult): string | undefined {
-  if (truncated)
-    return `was cut off at ${maxItemOutputBytes / 1024} KiB; write large results to a file, and logs to standard error`;
-  if (masked.includes("value") || masked.includes("stdout"))
-    return "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap";
-  return invalidUtf8 ? "is not UTF-8, so some bytes were replaced; encode binary output with base64" : undefined;
-}
-
-/** Adds an error to a result whose data was changed. Beside a return value, standard output is only a log. */
-export function withOutputError(result: ItemResult): ItemResult {
-  const hasExactValue = (result.value ?? null) !== null && !result.masked?.includes("value");
-  const damage = result.error !== undefined || hasExactValue ? undefined : outputDamage(result);
-  if (damage === undefined) return result;
-
-  const reason = result.truncated ? "OutputsTooLarge" : "OutputsInvalid";
-  return { ...result, error: { reason, message: `the output ${damage}` } };
 }
 
 const segmentsOf = ({ status }: Batch): string => status?.ledger?.segments ?? "";
