@@ -57,17 +57,13 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
 
     files += (result.files ?? result.error?.files)?.length ?? 0;
     hasOutput ||= stdout !== "" || (value ?? null) !== null;
-    if (json) {
-      print(out, `${line}\n`);
-      continue;
-    }
+    print(out, json ? `${line}\n` : stdout);
+    if (!json) print(err, stderr);
 
-    print(out, stdout);
-    print(err, stderr);
-    const damage = damageOf(result);
+    const damage = json ? outputDamage(result) : damageOf(result);
     isDamaged ||= damage !== undefined;
     if (damage !== undefined) print(err, `krt: the output of item ${index} ${damage}\n`);
-    if (value === undefined || value === null) continue;
+    if (json || value === undefined || value === null) continue;
 
     // The value is the last field. It is printed as it was stored, because parsing rounds large integers.
     print(out, `${typeof value === "string" ? value : valueIn(line, result)}\n`);

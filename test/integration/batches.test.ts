@@ -191,7 +191,10 @@ test.each([
   [["seq", "100000{}"], "was cut off at 256 KiB"],
   [["printf", "\\377{}"], "is not UTF-8"],
 ])("krt map fails if it cannot print the whole output of %j", async (command, message) => {
-  expect(await krt(["map", ...command], "0")).toMatchObject({ code: 1, err: expect.stringContaining(message) });
+  for (const flags of [[], ["-o", "json"]]) {
+    const result = await krt(["map", ...flags, ...command], "0");
+    expect(result).toMatchObject({ code: 1, err: expect.stringContaining(message) });
+  }
 });
 
 test("a long log on standard error does not fail krt map", async () => {
