@@ -63,16 +63,23 @@ function describeSteps(keptSteps: AttemptPlan["keptSteps"], maxNames?: number): 
   return `the run continues from ${listOf(names, maxNames)} with the files of the failed attempt`;
 }
 
-/** A job that keeps its child run is represented by the jobs that the child runs again. */
-function reruns(attempt: AttemptPlan): (readonly [id: string, forecast: Forecast])[] {
+/**
+ * A job that keeps its child run is represented by the jobs that the child runs again. A job is `discarded` if it had
+ * succeeded and will be skipped. That is not news for a cleanup job.
+ */
+function reruns(attempt: AttemptPlan): (readonly [id: string, forecast: Forecast | "discarded"])[] {
   const { context, keptCalls } = attempt;
   const forecasts = forecast(attempt);
   return [...context.set].flatMap(([job, rerun]) => {
     const own = forecasts.get(job) ?? "runs";
+    const hasResults =
+      memberOf(context.jobs, job)?.phase === "Succeeded" && !context.plan.jobs.get(job)?.if?.asksStatus;
+    if (own === "skipped") return hasResults ? [[job, "discarded"] as const] : [];
+
     const ids = rerun === "all" ? [job] : rerun.flatMap(({ runs }, index) => (runs ? instanceKey(job, index) : []));
     return ids.flatMap((id) => {
       const inner = keptCalls.get(id);
-      if (inner === undefined || own === "skipped") return [[id, own] as const];
+      if (inner === undefined) return [[id, own] as const];
       return reruns(inner).map(([each, nested]) => [`${id}/${each}`, nested === "runs" ? own : nested] as const);
     });
   });
@@ -80,8 +87,8 @@ function reruns(attempt: AttemptPlan): (readonly [id: string, forecast: Forecast
 
 function describeReruns(attempt: AttemptPlan, maxNames?: number): string {
   const groups = Map.groupBy(reruns(attempt), ([, each]) => each);
-  const idsOf = (wanted: Forecast) => groups.get(wanted)?.map(([id]) => id) ?? [];
-  const [ids, undecided] = [idsOf("runs"), idsOf("undecided")];
+  const idsOf = (wanted: Forecast | "discarded") => groups.get(wanted)?.map(([id]) => id) ?? [];
+  const [ids, undecided, discarded] = [idsOf("runs"), idsOf("undecided"), idsOf("discarded")];
   const removed = [...attempt.context.set].flatMap(([id, rerun]) =>
     rerun === "all"
       ? []
@@ -93,6 +100,7 @@ function describeReruns(attempt: AttemptPlan, maxNames?: number): string {
   return [
     rerunSummary,
     ...(undecided.length > 0 ? [`the new outputs decide whether to run ${listOf(undecided, maxNames)}`] : []),
+    ...(discarded.length > 0 ? [`now skipped, without their earlier results: ${listOf(discarded, maxNames)}`] : []),
     ...(removed.length > 0 ? [`no longer in the matrix: ${listOf(removed)}`] : []),
   ].join("; ");
 }

@@ -135,6 +135,13 @@ test("a selector does not keep jobs that used the old value, and only a changed 
   expect((await fixture.child("ci", "report", "one"))?.spec.env).toContainEqual({ name: "KRT_EXPR_1", value: "third" });
 });
 
+test("the result names a successful job that the new input skips", async () => {
+  const jobs = { maybe: echoJob("true", { if: "inputs.deploy" }) };
+  await run({ inputs: { deploy: { type: "boolean" } }, jobs }, { deploy: true });
+  await fixture.finish("ci", "maybe", "one");
+  expect((await retry({ deploy: false }))?.message).toContain("now skipped, without their earlier results: maybe");
+});
+
 /** Everything that can read an input: an `if`, a matrix, a job that calls a Workflow, and an output. */
 test("conditions, child WorkflowRuns and outputs see the new value", async () => {
   await fixture.plane.create(workflows, {

@@ -17,7 +17,7 @@ export const everyJob = (attempt: NextAttempt, prefix = ""): PlacedJob[] =>
     ...(job.keptCall ? everyJob(job.keptCall, `${prefix}${job.id}/`) : []),
   ]);
 
-type Outlook = "runs" | "undecided" | "skipped";
+type Outlook = "runs" | "undecided" | "skipped" | "discarded";
 
 /** Evaluates the conditions of the reopened jobs as if every job that runs succeeds. */
 function outlooks({ next, jobs: members }: NextAttempt): (job: string) => Outlook {
@@ -53,8 +53,12 @@ function outlooks({ next, jobs: members }: NextAttempt): (job: string) => Outloo
 function announcedJobs(attempt: NextAttempt): { path: string; outlook: Outlook }[] {
   const outlookOf = outlooks(attempt);
   return attempt.jobs.flatMap(({ id, job, fate, keptCall }) => {
-    const own = fate === "reopened" ? outlookOf(job) : "skipped";
-    if (own === "skipped") return [];
+    if (fate !== "reopened") return [];
+
+    const own = outlookOf(job);
+    const isCleanup = hasStatusFunction(attempt.next.workflow.jobs[job]?.if);
+    if (own === "skipped")
+      return attempt.old.jobs.get(job)?.phase === "Succeeded" && !isCleanup ? [{ path: id, outlook: "discarded" }] : [];
     if (!keptCall) return [{ path: id, outlook: own }];
     return announcedJobs(keptCall).map(({ path, outlook }) => ({
       path: `${id}/${path}`,
@@ -67,7 +71,7 @@ export function describeNextAttempt(attempt: NextAttempt, { failedItems, fromFai
   const reopened = everyJob(attempt).filter(({ fate }) => fate === "reopened");
   const announced = announcedJobs(attempt);
   const pathsOf = (wanted: Outlook) => announced.filter(({ outlook }) => outlook === wanted).map(({ path }) => path);
-  const [running, undecided] = [pathsOf("runs"), pathsOf("undecided")];
+  const [running, undecided, discarded] = [pathsOf("runs"), pathsOf("undecided"), pathsOf("discarded")];
   const count = running.length === 1 ? "1 job" : `${running.length} jobs`;
   const removed = removedInstances(attempt);
   const left = attempt.jobs.filter(({ fate, last }) => fate === "kept" && isUnfinished(required(last)));
@@ -75,6 +79,7 @@ export function describeNextAttempt(attempt: NextAttempt, { failedItems, fromFai
   return [
     running.length > 0 ? `${count} will run again (${list(running)})` : "no jobs will run again",
     undecided.length > 0 && `the new outputs decide whether to run ${list(undecided)}`,
+    discarded.length > 0 && `now skipped, without their earlier results: ${list(discarded)}`,
     removed.length > 0 && `no longer in the matrix: ${list(removed)}`,
     ...(failedItems ? describeItems(reopened) : []),
     fromFailedStep && describeSteps(reopened),
