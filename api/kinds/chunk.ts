@@ -131,6 +131,9 @@ export const ChunkSpec = Type.Object(
     ),
     timeSliceMs: Amount("Number of milliseconds after which the chunk starts no more items."),
     maxFailed: Type.Optional(Amount("The chunk starts no more items when more than this number have failed.")),
+    exactOutput: Type.Optional(
+      Type.Boolean({ description: "If true, an item fails if its standard output is truncated, masked or not UTF-8." }),
+    ),
     usesFiles: Type.Optional(
       Type.Boolean({
         description:

@@ -69,12 +69,12 @@ const failures = {
     "Check the Pod's node. Set retryPolicy on a Run, or retry on a job.",
   ],
   OutputsInvalid: [
-    "The outputs or a step's exported variables are malformed, a line break in a value would add an entry to them, or an output contains the value of a Secret.",
+    "The outputs or a step's exported variables are malformed, a line break in a value would add an entry to them, or an output contains the value of a Secret. For a Batch's item, this includes standard output that is not UTF-8 or contains a Secret.",
     "Fix the line or output that is mentioned in the status message. Write KEY=VALUE lines in UTF-8, and use KEY<<DELIMITER for a value with several lines.",
   ],
   OutputsTooLarge: [
-    "The outputs exceed a size limit.",
-    "Write at most 64 outputs, with up to 128 bytes per key, 8 KiB per value and 64 KiB in total. Use an artifact for larger data.",
+    "The outputs, or the standard output or return value of a Batch's item, exceed a size limit.",
+    "Write at most 64 outputs, with up to 128 bytes per key, 8 KiB per value and 64 KiB in total. An item can print or return 256 KiB. Use an artifact for larger data.",
   ],
   ArtifactInvalid: [
     "A file in KRUNTIME_ARTIFACTS_DIR cannot be stored as an artifact, or a GitHub workflow has already uploaded an artifact with its name.",

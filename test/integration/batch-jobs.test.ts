@@ -90,21 +90,23 @@ test.each([
   });
 });
 
-const damagedOutputs = [
+test.each([
   ["long", "seq 100000", /the output was cut off at 256 KiB; write large results to a file/],
+  ["beside-a-file", "seq 100000 2> errors", /the output was cut off/],
   ["latin1", String.raw`printf 'caf\351'`, /the output is not UTF-8/],
-] as const;
-
-test.each(damagedOutputs)("a later job never reads changed output as data: %s", async (name, script, message) => {
-  const { each, last } = await run(`data-${name}`, jobsOf("echo a > items", script));
+])("a later job never reads changed output as data: %s", async (name, script, message) => {
+  const { each, last } = await run(name, jobsOf("echo a > items", script));
   expect([each?.phase, last?.phase]).toEqual(["Failed", "Skipped"]);
-  expect((await krt("workflow", "describe", `data-${name}`)).out).toMatch(message);
+  expect((await krt("workflow", "describe", name)).out).toMatch(message);
 });
 
-test.each(damagedOutputs)("beside a file or an output, standard output is only a log: %s", async (name, script) => {
-  const result = `case $1 in 1) touch file;; 2) echo key=value >> "$KRUNTIME_OUTPUTS";; esac`;
-  const { last } = await run(`log-${name}`, jobsOf("seq 2 > items", `${script}; ${result}`, "ls files"));
-  expect(last?.outputs).toEqual({ text: "file" });
+test("a long log does not fail an item on standard error, or in a job without artifacts", async () => {
+  const jobs = jobsOf("echo a > items", "seq 100000 >&2; touch file", "ls files");
+  const { last, plain } = await run("logs", {
+    ...jobs,
+    plain: { "runs-on": "bash", batch: { items: "a", run: "seq 100000" } },
+  });
+  expect([last?.outputs, plain?.phase]).toEqual([{ text: "file" }, "Succeeded"]);
 });
 
 test("a reference to an artifact that a batch job cannot have is rejected", async () => {

@@ -109,10 +109,17 @@ export class ChunkRunner {
       };
 
       const onItem: WorkerContext["onItem"] = (item, end, isDiskFull) =>
-        isDiskFull ? this.#stopForDisk(item, end) : this.#note(item, withoutSecrets(end, this.#context.masking));
+        isDiskFull ? this.#stopForDisk(item, end) : this.#note(item, this.#checked(item, end));
       this.#worker = new ItemWorker(left, { ...this.#context, onReady, onItem });
       left = await this.#worker.run();
     }
+  }
+
+  /** Fails an item whose data would be changed when it is stored. */
+  #checked(item: Item, ended: ItemEnd): ItemEnd {
+    const { spec, masking } = this.#context;
+    const end = withoutSecrets(ended, masking);
+    return spec.exactOutput ? withExactOutput(item, end, masking) : end;
   }
 
   #note(item: Item, end: ItemEnd): void {
@@ -231,7 +238,7 @@ export class ChunkRunner {
     const finished = items.map(({ item, end }) => ({ index: item.index, hasFailed: end.error !== undefined }));
     const kept = (await directories?.keep(finished, firstSegmentOf(spec.number) + this.#saved.segments)) ?? [];
     for (const [at, { item, end, attempts }] of items.slice(0, kept.length).entries()) {
-      const complete = withExactOutput(item, { ...end, ...kept[at] }, masking);
+      const complete = { ...end, ...kept[at] };
       results.add(item.index, complete.error !== undefined, resultLine(item, complete, attempts, masking));
     }
   }

@@ -160,12 +160,9 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
   return value === undefined ? fields : `${fields.slice(0, -1)},"value":${value}}`;
 }
 
-/**
- * Fails an item whose only result is standard output that cannot be stored exactly, because a later job would read it
- * as data. Beside files or outputs, standard output is only a log.
- */
+/** Fails an item whose standard output cannot be stored exactly, unless the item has returned a value. */
 export function withExactOutput(item: Item, end: ItemEnd, masking: Secrets): ItemEnd {
-  if (end.error !== undefined || end.files?.length || Object.keys(end.outputs ?? {}).length > 0) return end;
+  if (end.error !== undefined) return end;
 
   const { error } = withOutputError(JSON.parse(resultLine(item, end, 1, masking)));
   return error === undefined ? end : { ...end, error };

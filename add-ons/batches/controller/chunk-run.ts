@@ -63,6 +63,8 @@ export function buildChunk(
       timeSliceMs: sliceMs,
       ...(store !== undefined && { store }),
       ...pick(spec, "handler", "itemTimeout", "backoffLimitPerIndex", "keepFiles"),
+      // A later job cannot be warned, as a client can.
+      ...(spec.combine && { exactOutput: true }),
       ...(combine && { combine }),
       ...(copies && { copy: pick(copies, "batchUid", "segments") }),
       ...(items && { items: items.inline === undefined ? items : { ...items, inline: trimmed(inline().join("")) } }),

@@ -605,6 +605,9 @@ spec:
                               type: integer
                               format: int32
                               minimum: 0
+                            exactOutput:
+                              description: If true, an item fails if its standard output is truncated, masked or not UTF-8.
+                              type: boolean
                             usesFiles:
                               description: Set only during an upgrade, by a controller that requires the confirmation in `status.chunk.usesFiles`.
                               type: boolean
