@@ -63,31 +63,31 @@ function describeSteps(keptSteps: AttemptPlan["keptSteps"], maxNames?: number): 
   return `the run continues from ${listOf(names, maxNames)} with the files of the failed attempt`;
 }
 
-/**
- * A job that keeps its child run is represented by the jobs that the child runs again. A job is `discarded` if it had
- * succeeded and will be skipped. That is not news for a cleanup job.
- */
-function reruns(attempt: AttemptPlan): (readonly [id: string, forecast: Forecast | "discarded"])[] {
+/** A job is `discarded` if it had succeeded and will be skipped. That is expected of a cleanup job, so it is left out. */
+type Rerun = readonly [id: string, outlook: "runs" | "undecided" | "discarded"];
+
+/** A job that keeps its child run is represented by the jobs that the child runs again. */
+function reruns(attempt: AttemptPlan): Rerun[] {
   const { context, keptCalls } = attempt;
   const forecasts = forecast(attempt);
-  return [...context.set].flatMap(([job, rerun]) => {
+  return [...context.set].flatMap(([job, rerun]): Rerun[] => {
     const own = forecasts.get(job) ?? "runs";
     const hasResults =
       memberOf(context.jobs, job)?.phase === "Succeeded" && !context.plan.jobs.get(job)?.if?.asksStatus;
-    if (own === "skipped") return hasResults ? [[job, "discarded"] as const] : [];
+    if (own === "skipped") return hasResults ? [[job, "discarded"]] : [];
 
     const ids = rerun === "all" ? [job] : rerun.flatMap(({ runs }, index) => (runs ? instanceKey(job, index) : []));
-    return ids.flatMap((id) => {
+    return ids.flatMap((id): Rerun[] => {
       const inner = keptCalls.get(id);
-      if (inner === undefined) return [[id, own] as const];
-      return reruns(inner).map(([each, nested]) => [`${id}/${each}`, nested === "runs" ? own : nested] as const);
+      if (inner === undefined) return [[id, own]];
+      return reruns(inner).map(([each, nested]) => [`${id}/${each}`, nested === "runs" ? own : nested]);
     });
   });
 }
 
 function describeReruns(attempt: AttemptPlan, maxNames?: number): string {
   const groups = Map.groupBy(reruns(attempt), ([, each]) => each);
-  const idsOf = (wanted: Forecast | "discarded") => groups.get(wanted)?.map(([id]) => id) ?? [];
+  const idsOf = (wanted: Rerun[1]) => groups.get(wanted)?.map(([id]) => id) ?? [];
   const [ids, undecided, discarded] = [idsOf("runs"), idsOf("undecided"), idsOf("discarded")];
   const removed = [...attempt.context.set].flatMap(([id, rerun]) =>
     rerun === "all"
