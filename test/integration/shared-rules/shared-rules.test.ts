@@ -37,12 +37,15 @@ test("every Run mode, kind and add-on has a column", () => {
   expect(Object.keys(columns).sort()).toEqual(["steps", ...addOnNames()].sort());
 });
 
+// Five clusters share this process, and some cells read more than 20 MB of logs. Each wait has a shorter limit.
+const timeout = 300_000;
+
 describe.concurrent.for(Object.entries(columns))("%s", ([, column]) => {
   for (const rule of Object.keys(rules) as Rule[]) {
     const title = `${rule}: ${rules[rule]}`;
     const cell = column[rule];
     if (typeof cell === "function") {
-      test(title, async ({ expect }) => {
+      test(title, { timeout }, async ({ expect }) => {
         await using fixture = await Fixture.start(expect);
         await cell(fixture);
       });
