@@ -63,8 +63,8 @@ function describeSteps(keptSteps: AttemptPlan["keptSteps"], maxNames?: number): 
   return `the run continues from ${listOf(names, maxNames)} with the files of the failed attempt`;
 }
 
-/** A job is `discarded` if it had succeeded and will be skipped. That is expected of a cleanup job, so it is left out. */
-type Rerun = readonly [id: string, outlook: "runs" | "undecided" | "discarded"];
+/** A job is `discarded` if it had succeeded and will be skipped. A cleanup job is expected to be skipped. */
+type Rerun = readonly [id: string, outlook: Forecast | "discarded"];
 
 /** A job that keeps its child run is represented by the jobs that the child runs again. */
 function reruns(attempt: AttemptPlan): Rerun[] {
@@ -74,7 +74,7 @@ function reruns(attempt: AttemptPlan): Rerun[] {
     const own = forecasts.get(job) ?? "runs";
     const hasResults =
       memberOf(context.jobs, job)?.phase === "Succeeded" && !context.plan.jobs.get(job)?.if?.asksStatus;
-    if (own === "skipped") return hasResults ? [[job, "discarded"]] : [];
+    if (own === "skipped") return [[job, hasResults ? "discarded" : own]];
 
     const ids = rerun === "all" ? [job] : rerun.flatMap(({ runs }, index) => (runs ? instanceKey(job, index) : []));
     return ids.flatMap((id): Rerun[] => {
