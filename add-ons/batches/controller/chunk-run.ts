@@ -63,7 +63,7 @@ export function buildChunk(
       timeSliceMs: sliceMs,
       ...(store !== undefined && { store }),
       ...pick(spec, "handler", "itemTimeout", "backoffLimitPerIndex", "keepFiles"),
-      // A later job cannot be warned, as a client can.
+      // A later job reads the combined results without a client that would report changed output.
       ...(spec.combine && { exactOutput: true }),
       ...(combine && { combine }),
       ...(copies && { copy: pick(copies, "batchUid", "segments") }),

@@ -37,7 +37,7 @@ test("every Run mode, kind and add-on has a column", () => {
   expect(Object.keys(columns).sort()).toEqual(["steps", ...addOnNames()].sort());
 });
 
-// Five clusters share this process, and some cells read more than 20 MB of logs. Each wait has a shorter limit.
+// Five clusters share this process, and some cells read more than 20 MB of logs.
 const timeout = 300_000;
 
 describe.concurrent.for(Object.entries(columns))("%s", ([, column]) => {
