@@ -78,9 +78,9 @@ export function* followPlan(state: RunState, run: StoredRun, earlier: EarlierRun
   if (run.plan.isConfirmed || isStopping()) return undefined;
 
   if (run.plan.decisions === undefined) {
-    if (isFetchUnfinished(run)) return "the source was not fetched";
-    // A Retry that repeats only the fetch leaves no job to decide about.
+    // A Skip of the last job, or a Retry that repeats only the fetch, leaves no job to decide about.
     if (hasNoJobLeft(run)) return undefined;
+    if (isFetchUnfinished(run)) return "the source was not fetched";
     if (needsComparison(earlier, { program, run }) && !run.plan.hasComparison) {
       yield canStartWork(state);
       yield anyOf(isStopping, time.latency(state.arePodsReplaced() ? 24 : 8));
