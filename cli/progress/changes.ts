@@ -90,7 +90,8 @@ function* workflowFacts(
 ): Iterable<[string, Fact]> {
   for (const [id, job] of Object.entries(run.status?.jobs ?? {})) {
     const path = [...parents, id];
-    const key = `${run.metadata.uid}/${id}`;
+    // A run that is retried from the archive keeps its name, but not its UID.
+    const key = `${run.metadata.name}/${id}`;
     if (isComparison(id, run.status) && job.phase !== "Failed") continue;
     if (job.origin !== undefined) {
       const line = `${label(path)} ${job.phase} (kept from ${job.origin.name})`;

@@ -29,7 +29,8 @@ test("a real agent's sweep keeps an archived run's data, and krt retries that ru
     code: 0,
     out: expect.stringContaining("will run again ("),
   });
-  expect(await krtInProcess(kubeconfig, ["workflow", "retry", "kept"])).toMatchObject({ code: 0 });
+  const followed = await krtInProcess(kubeconfig, ["workflow", "retry", "kept", "--follow"]);
+  expect(followed.out.match(/^\w+ (Succeeded|Failed)( \(attempt 2\))?/gm)).toEqual(["deploy Failed (attempt 2)"]);
   const { status } = await cluster.until(workflowRuns, "kept", (run) => run.status?.completionTime !== undefined);
   expect(status).toMatchObject({ attempt: 2, jobs: { build: failed.status?.jobs?.build, deploy: { attempt: 2 } } });
   expect((await cluster.client.of(runs).list({ namespace })).items).toHaveLength(1);
