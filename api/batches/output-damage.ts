@@ -7,8 +7,10 @@ export function outputDamage({ truncated, invalidUtf8, masked = [] }: ItemResult
   if (truncated)
     return `was cut off at ${maxItemOutputBytes / 1024} KiB; write large results to a file, and logs to standard error`;
   if (masked.includes("value") || masked.includes("stdout"))
-    return "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap";
-  return invalidUtf8 ? "is not UTF-8, so some bytes were replaced; encode binary output with base64" : undefined;
+    return "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap, and print logs to standard error";
+  return invalidUtf8
+    ? "is not UTF-8, so some bytes were replaced; encode binary output with base64, and print logs to standard error"
+    : undefined;
 }
 
 /** Adds an error to a result whose data was changed. Beside a return value, standard output is only a log. */

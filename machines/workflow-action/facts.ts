@@ -181,7 +181,7 @@ const nestedAdvice = (selector: string): string =>
 export function noJob({ name, selector, restartSuccessful }: Retry): string {
   if (selector === "") {
     const advice = "to rerun some of them, set restartSuccessful and nodeFieldSelector";
-    return `every job of WorkflowRun ${name} succeeded or does not need to run; ${advice}`;
+    return `every job of WorkflowRun ${name} succeeded or does not need to run, and no job uses a changed input; ${advice}`;
   }
 
   if (restartSuccessful)

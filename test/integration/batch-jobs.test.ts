@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { batches, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
@@ -12,7 +12,8 @@ let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start();
   await cluster.create(persistentVolumeClaims, claim);
-  await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 4 } } }));
+  await cluster.create(secrets, { metadata: { name: "db", namespace }, stringData: { password: "correct-horse" } });
+  await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 4 } }, secrets: ["db"] }));
   await cluster.ready("bash", 1);
 });
 afterAll(() => cluster?.stop());
@@ -94,8 +95,11 @@ test.each([
   ["long", "seq 100000", /the output was cut off at 256 KiB; write large results to a file/],
   ["beside-a-file", "seq 100000 2> errors", /the output was cut off/],
   ["latin1", String.raw`printf 'caf\351'`, /the output is not UTF-8/],
+  ["secret", 'echo "$PASSWORD"', /the output contained the value of a Secret/],
 ])("a later job never reads changed output as data: %s", async (name, script, message) => {
-  const { each, last } = await run(name, jobsOf("echo a > items", script));
+  const jobs = jobsOf("echo a > items", script);
+  const env = { PASSWORD: { valueFrom: { secretKeyRef: { name: "db", key: "password" } } } };
+  const { each, last } = await run(name, { ...jobs, each: { ...jobs.each, env } });
   expect([each?.phase, last?.phase]).toEqual(["Failed", "Skipped"]);
   expect((await krt("workflow", "describe", name)).out).toMatch(message);
 });

@@ -435,7 +435,7 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
     spec: { action: "Retry" },
     reports: [retry, noJobs],
     rejection:
-      "every job of WorkflowRun ci succeeded or does not need to run; to rerun some of them, set restartSuccessful and nodeFieldSelector",
+      "every job of WorkflowRun ci succeeded or does not need to run, and no job uses a changed input; to rerun some of them, set restartSuccessful and nodeFieldSelector",
   },
   "a Retry without an artifact": {
     status: { ...failed, jobs: { ...jobs, use: { phase: "Failed" } } },

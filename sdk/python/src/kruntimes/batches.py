@@ -123,9 +123,9 @@ def with_output_error(result: ItemResult) -> ItemResult:
     if result.truncated:
         damage = f"was cut off at {MAX_OUTPUT_BYTES // 1024} KiB; write large results to a file, and logs to standard error"
     elif "value" in masked or "stdout" in masked:
-        damage = "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap"
+        damage = "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap, and print logs to standard error"
     elif result.invalid_utf8:
-        damage = "is not UTF-8, so some bytes were replaced; encode binary output with base64"
+        damage = "is not UTF-8, so some bytes were replaced; encode binary output with base64, and print logs to standard error"
     else:
         return result
     return replace(result, error=ItemError("OutputsTooLarge" if result.truncated else "OutputsInvalid", f"the output {damage}"))
