@@ -92,7 +92,8 @@ export function applyRetry(
   const isWanted = (id: string) => !resultOf(id).isLeftOut && isDue(current, id);
   const mustSucceed = (id: string) => (hasStatusFunction(specOf(id).if) ? [] : dependenciesOf(workflow, id));
   const isExcluded = (id: string) =>
-    neverRan(resultOf(id)) && ![id, ...mustSucceed(id)].map(resultOf).some(isUnfinished) && !isWanted(id);
+    resultOf(id).isLeftOut ||
+    (neverRan(resultOf(id)) && ![id, ...mustSucceed(id)].map(resultOf).some(isUnfinished) && !isWanted(id));
   const candidates = ids.filter((id) => !isExcluded(id));
 
   const changedInputs = Object.keys(inputs).filter((name) => inputs[name] !== old.inputs[name]);

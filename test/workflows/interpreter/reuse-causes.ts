@@ -106,7 +106,9 @@ function causeInOtherJobs({ whole, partial }: Causes, run: StoredRun, old: Store
   const isWanted = isDue(withOldResults, id);
   if (neverRan(result)) return isWanted ? "condition" : undefined;
   if (partial.has(id) && !isWanted) return "condition";
-  if (undoersOf(old, id).some(isReplaced)) return "undone";
+
+  const isRollback = (cleanup: string) => !isDue(withOldResults, cleanup);
+  if (undoersOf(old, id).some((cleanup) => isReplaced(cleanup) || isRollback(cleanup))) return "undone";
 
   const hasFinishedUndoing = undoesOf(job).length > 0 && result.phase === "Succeeded";
   const cleansUp = (result.ranForStop || isCleanupJob(run, job)) && !hasFinishedUndoing;
