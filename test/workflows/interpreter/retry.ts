@@ -105,7 +105,9 @@ export function applyRetry(
   );
   if (!isFetchUnfinished(old) && !usesChange(workflow.source?.git)) Object.assign(next.git, old.git);
   if (isFetchUnfinished(old) && retry.fromFailedStep) next.git.keptCommit = old.git.job?.outputs?.commit;
-  if (next.git.keptCommit !== undefined && changedInputs.length > 0) return reject(applied, "CannotContinueJob");
+
+  const continuesFetch = isFetchUnfinished(old) && next.git.keptCommit !== undefined;
+  if (continuesFetch && changedInputs.length > 0) return reject(applied, "CannotContinueJob");
 
   const recomputed = ids.filter((id) => usesChange(specOf(id).strategy));
   const withoutSource = ids.filter((id) => lacksSource(old, specOf(id)));

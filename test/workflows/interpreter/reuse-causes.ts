@@ -107,8 +107,9 @@ function causeInOtherJobs({ whole, partial }: Causes, run: StoredRun, old: Store
   if (neverRan(result)) return isWanted ? "condition" : undefined;
   if (partial.has(id) && !isWanted) return "condition";
 
+  const runsAgain = (cleanup: string) => isReplaced(cleanup) || dependenciesOf(workflow, cleanup).some(isReplaced);
   const isRollback = (cleanup: string) => !isDue(withOldResults, cleanup);
-  if (undoersOf(old, id).some((cleanup) => isReplaced(cleanup) || isRollback(cleanup))) return "undone";
+  if (undoersOf(old, id).some((cleanup) => runsAgain(cleanup) || isRollback(cleanup))) return "undone";
 
   const hasFinishedUndoing = undoesOf(job).length > 0 && result.phase === "Succeeded";
   const cleansUp = (result.ranForStop || isCleanupJob(run, job)) && !hasFinishedUndoing;
