@@ -1,23 +1,23 @@
-# Every job succeeds, but the run times out, so `rollback` undoes `work`. The second run must not keep that work.
+# Every job succeeds, but the run times out, so `rollback` undoes `deploy`. The second run must repeat that job.
 program:
   actions: {}
   workflows:
     flow:
       timeout: 2s
       jobs:
-        work:
+        deploy:
           if: always()
           runs-on: bash
           steps:
             - id: script1
               if: always()
               run: |-
-                sim output saw flow/work/script1,a
+                sim output saw flow/deploy/script1,a
                 sim lasts 4000
         rollback:
-          needs: [work]
+          needs: [deploy]
           if: cancelled()
-          undoes: [work]
+          undoes: [deploy]
           runs-on: bash
           steps:
             - { id: script1, run: "sim output saw flow/rollback/script1,a" }
