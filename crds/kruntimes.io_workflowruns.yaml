@@ -1913,6 +1913,10 @@ spec:
                               description: Time at which the attempt ended.
                               type: string
                               format: date-time
+                            formerId:
+                              description: ID that a matrix instance had in this attempt, if a Retry has changed its index since. Its Runs have this ID as a label.
+                              type: string
+                              maxLength: 63
                       opened:
                         description: The most recent Retry action that restarted this job. Earlier attempts do not count toward the job's `retry` limit.
                         type: object
@@ -2139,7 +2143,7 @@ spec:
                             - attempts
                           properties:
                             id:
-                              description: ID that the instance had in `status.jobs`. Its Runs have this ID as a label.
+                              description: ID that the instance last had in `status.jobs`.
                               type: string
                               maxLength: 63
                             matrix:
@@ -2185,10 +2189,18 @@ spec:
                                     description: Time at which the attempt ended.
                                     type: string
                                     format: date-time
+                                  formerId:
+                                    description: ID that a matrix instance had in this attempt, if a Retry has changed its index since. Its Runs have this ID as a label.
+                                    type: string
+                                    maxLength: 63
                       matrix:
                         description: Matrix values, if the job is an instance of a matrix job.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
+                      formerId:
+                        description: ID that a matrix instance had in this attempt, if a Retry has changed its index since. Its Runs have this ID as a label.
+                        type: string
+                        maxLength: 63
                       workflowRunName:
                         description: Name of the child WorkflowRun, if the job has `uses`.
                         type: string

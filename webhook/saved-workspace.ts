@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import { labels } from "#api/labels.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { hasIsolatedPod } from "#api/workspaces/pod.ts";
 import { savedArchive } from "#api/workspaces/save.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -69,7 +69,8 @@ async function checkSource(request: Request, lookups: Lookups): Promise<Verdict>
 async function checkMove({ namespace, object }: Request, lookups: Lookups): Promise<Verdict> {
   const owner = controllingWorkflowRun(object);
   const run = owner && (await lookups.workflowRunWithJobs(namespace, owner.name));
-  const job = run?.status?.jobs?.[object.metadata.labels?.[labels.job] ?? ""];
+  const jobs = run?.status?.jobs;
+  const job = jobs?.[jobIdFinder(jobs)(object)];
   const isLive = run?.metadata.uid === owner?.uid && run?.metadata.deletionTimestamp === undefined;
   if (isLive && job?.savedFiles === object.spec.restoreFrom?.archive) return admitted;
   return {

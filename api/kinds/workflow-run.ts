@@ -251,12 +251,21 @@ export type StepStatus = Static<typeof StepStatus>;
 /** The maximum number of attempts that are recorded for a job. */
 export const maxJobAttempts = 10;
 
+const formerId = Type.Optional(
+  Type.String({
+    description:
+      "ID that a matrix instance had in this attempt, if a Retry has changed its index since. Its Runs have this ID as a label.",
+    maxLength: 63,
+  }),
+);
+
 const JobAttempt = Type.Object({
   number: Type.Integer({ description: "Number of the attempt, starting at 1." }),
   phase: Enum(jobPhases, { description: "Phase in which the attempt ended." }),
   reason: reason(),
   startTime: Type.Optional(Time("Time at which the attempt started.")),
   completionTime: Type.Optional(Time("Time at which the attempt ended.")),
+  formerId,
 });
 
 /**
@@ -266,7 +275,7 @@ export const maxFormerInstances = 256;
 
 const FormerInstance = Type.Object({
   id: Type.String({
-    description: "ID that the instance had in `status.jobs`. Its Runs have this ID as a label.",
+    description: "ID that the instance last had in `status.jobs`.",
     maxLength: 63,
   }),
   matrix: Opaque({ description: "Matrix values of the instance." }),
@@ -416,6 +425,7 @@ export const JobStatus = Type.Object({
     }),
   ),
   matrix: Type.Optional(Opaque({ description: "Matrix values, if the job is an instance of a matrix job." })),
+  formerId,
   workflowRunName: Type.Optional(
     Type.String({ description: "Name of the child WorkflowRun, if the job has `uses`.", maxLength: 63 }),
   ),

@@ -6,7 +6,7 @@ import { archiveToMove, pendingSave } from "#api/workspaces/save.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
-import { childWorkspaceName, workspaceFacts } from "#workflows/children/workspace.ts";
+import { workspaceFacts, workspaceNameOf } from "#workflows/children/workspace.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
@@ -15,9 +15,10 @@ import type { ClusterContext } from "./context.ts";
 export async function findWorkspace(
   owner: WorkflowRun,
   id: string,
-  { phase, steps, workflowRunName, attempt = 1, collision = 0, opened, origin }: JobStatus,
+  job: JobStatus,
   { client, namespace }: ClusterContext,
 ): Promise<PersistentWorkspace> {
+  const { phase, steps, workflowRunName, origin } = job;
   const unavailable = (reason: string | undefined, advice: string) =>
     new CliError(`cannot run a command in job "${id}", because ${reason}`, { advice, exitCode: exitCodes.rejected });
   if (workflowRunName !== undefined)
@@ -26,7 +27,7 @@ export async function findWorkspace(
   if (!hasEnded(phase)) throw unavailable("it has not finished", "Wait for the job, or stop the run.");
   if (steps === undefined) throw unavailable("it has run no steps", "Select another job with --job.");
 
-  const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
+  const name = workspaceNameOf(owner, id, job);
   const found = await ignoreNotFound(client.of(persistentWorkspaces).get({ name, namespace }));
   const workspace = found && isChildOf(found, owner) ? found : undefined;
   if (workspace && phase !== "Succeeded" && isRestorable(workspace)) return workspace;

@@ -3,6 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { originUids } from "#api/workflows/reuse.ts";
 import { readArchivedFamily } from "#clients/archive-client.ts";
 import { listAll } from "#kube/client.ts";
@@ -40,7 +41,7 @@ export const addWorkflowUsage: AddCommand = (parent, env, end) => {
                   )),
                   ...(await adoptedSteps(run, cluster)),
                 ];
-            const rows = steps.toSorted((a, b) => orderOf(a).localeCompare(orderOf(b))).map(rowOf);
+            const rows = rowsOf(steps, owners);
             env.out.write(`${tableLines(["JOB", "STEP", "CPU TIME", "PEAK MEMORY", "RUN"], rows).join("\n")}\n`);
             for (const note of omissions(owners, steps)) env.err.write(`krt: ${note}\n`);
             const earlier = run.status?.restoredFrom?.uid;
@@ -93,10 +94,16 @@ function omissions(owners: readonly WorkflowRun[], steps: readonly Run[]): strin
   return [...new Set(notes)];
 }
 
-const orderOf = ({ metadata, status }: Run) => `${metadata.labels?.[labels.job]} ${status?.startTime}`;
+function rowsOf(steps: readonly Run[], owners: readonly WorkflowRun[]): string[][] {
+  const finders = new Map(owners.map(({ metadata, status }) => [metadata.uid, jobIdFinder(status?.jobs)]));
+  const jobOf = (step: Run) =>
+    (finders.get(step.metadata.labels?.[labels.workflowRunUID] ?? "") ?? jobIdFinder())(step);
+  const orderOf = (step: Run) => `${jobOf(step)} ${step.status?.startTime}`;
+  return steps.toSorted((a, b) => orderOf(a).localeCompare(orderOf(b))).map((step) => rowOf(jobOf(step), step));
+}
 
-const rowOf = ({ metadata, status }: Run): string[] => [
-  metadata.labels?.[labels.job] ?? "",
+const rowOf = (job: string, { metadata, status }: Run): string[] => [
+  job,
   metadata.labels?.[labels.step] ?? "",
   ...(status?.usage ? [formatDuration(status.usage.cpuMilliseconds), size(status.usage.peakMemoryBytes)] : ["-", "-"]),
   metadata.name,

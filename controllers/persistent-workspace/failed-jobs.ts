@@ -1,9 +1,9 @@
 /** Finds the workspaces that users can still debug or continue, and that therefore outlive their Pod. */
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import { labels } from "#api/labels.ts";
 import { objectKey } from "#api/meta.ts";
 import { failedJobBudgetOf, savesWorkspaces } from "#api/runtimes/spec.ts";
+import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { noFailedJobBudget } from "#api/workspaces/save.ts";
 import type { Informers } from "#controllers/informers.ts";
@@ -20,7 +20,7 @@ export function isOfFailedJob(workspace: PersistentWorkspace, { workflowRuns }: 
   const { metadata } = workspace;
   const owner = metadata.ownerReferences?.find(({ controller }) => controller);
   const run = workflowRuns.get(objectKey(metadata.namespace, owner?.name));
-  const id = metadata.labels?.[labels.job] ?? "";
+  const id = jobIdFinder(run?.status?.jobs)(workspace);
   const job = run?.status?.jobs?.[id];
   if (run === undefined || job === undefined) return false;
 

@@ -24,7 +24,15 @@ export const adoptGuards = {
 
 /** Copies the result, but not the earlier attempts and the workspace, which belong to the earlier run. */
 function adopt(_: JobFields, { result, origin }: Adopting): JobFields {
-  const { phase: _phase, attempt, attempts: _attempts, opened: _opened, former: _former, ...rest } = result;
+  const {
+    phase: _phase,
+    attempt,
+    attempts: _attempts,
+    opened: _opened,
+    former: _former,
+    formerId: _id,
+    ...rest
+  } = result;
   const { collision: _collision, savedFiles: _files, moves: _moves, cannotMove: _cannotMove, ...kept } = rest;
   return { ...kept, ...(attempt !== undefined && { attempt: 1 }), origin };
 }

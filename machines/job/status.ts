@@ -166,7 +166,7 @@ export function skipByUser(fields: JobFields, { user, ...end }: Skipping): JobFi
 
 /** Returns the attempts of a finished job, including the last attempt. */
 export function attemptsOf(
-  { attempt, attempts = [], reason, startTime, completionTime }: JobFields,
+  { attempt, attempts = [], reason, startTime, completionTime, formerId }: JobFields,
   phase: JobStatus["phase"],
 ): JobAttempt[] {
   if (attempt === undefined) return attempts;
@@ -177,6 +177,7 @@ export function attemptsOf(
     ...(reason !== undefined && { reason }),
     ...(startTime !== undefined && { startTime }),
     ...(completionTime !== undefined && { completionTime }),
+    ...(formerId !== undefined && { formerId }),
   };
   return [...attempts, last].slice(-maxJobAttempts);
 }

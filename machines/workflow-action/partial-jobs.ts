@@ -39,8 +39,6 @@ interface StepFacts {
 interface CallFacts {
   /** The child run exists, has ended, and has the statuses of its jobs. */
   readonly hasResults: boolean;
-  /** The instance has another index in the new matrix. A child finds its job by that index. */
-  readonly hasMoved: boolean;
   readonly passesRunAttempt: boolean;
 }
 
@@ -53,6 +51,8 @@ export interface PartialJob {
   /** A dependency that is in the retry set. */
   readonly reopenedNeed?: string | undefined;
   readonly isWholeMatrixReopened: boolean;
+  /** The instance did its work under another index, by which its workspace and its child run find their job. */
+  readonly hasMoved?: boolean;
   /** A job that has run after this job, and names it in `undoes`. */
   readonly undoneBy?: string | undefined;
   /** A job that has run after this job, has a status function in its `if`, and has no `undoes`. */
@@ -108,11 +108,11 @@ const uncertainCondition: Rule = ({ steps }) =>
   steps?.conditionalStep &&
   `it was stopped or timed out, which may have changed the condition of step "${steps.conditionalStep}"`;
 
-const lostWork: Rule = ({ steps, call }) => {
+const lostWork: Rule = ({ hasMoved, steps, call }) => {
+  if (hasMoved) return "its position in the matrix has changed";
   if (steps?.hasServices) return "its services have stopped";
   if (steps) return steps.isSaved ? undefined : whyNotReusable(steps.workspace);
-  if (!call?.hasResults) return "the results of its child WorkflowRun no longer exist";
-  return call.hasMoved ? "its position in the matrix has changed" : undefined;
+  return call?.hasResults ? undefined : "the results of its child WorkflowRun no longer exist";
 };
 
 /** The job would run while a person changes its files. Unlike the other rules, this one is temporary. */

@@ -2,6 +2,7 @@
 import { stateOfStamp } from "#api/artifacts/expiry.ts";
 import { batchFilesStamp } from "#api/artifacts/stamp.ts";
 import type { Batch } from "#api/kinds/batch.ts";
+import { labels } from "#api/labels.ts";
 import type { Reopening } from "#machines/job/status.ts";
 import { usesInputs } from "../inputs/input-use.ts";
 import { instanceKey } from "../matrix/matrix.ts";
@@ -22,14 +23,16 @@ export function planKeptBatches(context: NextAttemptContext): AttemptPlan["keptB
     const hasSameWork =
       !job.needs.some((need) => set.has(need)) && !usesInputs(plan, job, changedInputs) && !undoneBy(id, context);
     // A Batch has the ID of its instance in a label, so the instance must keep that ID.
-    const keepsId = (key: string) =>
-      rerun === "all" ? key === id : rerun.some(({ from }, index) => from === key && instanceKey(id, index) === key);
+    const keepsId = (key: string, { metadata }: Batch) =>
+      rerun === "all"
+        ? key === id
+        : rerun.some(({ from }, index) => from === key && instanceKey(id, index) === metadata.labels?.[labels.job]);
     for (const key of [id, ...instanceKeys(jobs, id)]) {
       const name = memberOf(jobs, key)?.batchName;
       if (name === undefined || (rerun !== "all" && !rerun.some(({ from, runs }) => from === key && runs))) continue;
 
       const batch = batches.find(({ metadata }) => metadata.name === name);
-      const attempt = batch && hasSameWork && keepsId(key) ? nextAttemptOf(batch, context) : undefined;
+      const attempt = batch && hasSameWork && keepsId(key, batch) ? nextAttemptOf(batch, context) : undefined;
       kept.set(key, attempt === undefined ? undefined : { name, attempt });
     }
   }

@@ -29,11 +29,12 @@ export function* startedCalls(context: NextAttemptContext): Generator<StartedCal
     if (childPlan === undefined || calledRunName(status) === undefined || (child && !child.status?.jobs)) continue;
 
     const hasChangedInputs = usesInputs(plan, job, changedInputs) || unapproved.includes(job.id);
+    // The label also shows the moves that a status without `formerId` has not recorded.
+    const hasMoved = child !== undefined && child.metadata.labels?.[labels.job] !== newId;
     const call = {
       hasResults: hasEnded(child?.status?.phase) && child?.status?.jobDetails === undefined,
-      hasMoved: child?.metadata.labels?.[labels.job] !== newId,
       passesRunAttempt: passesRunAttempt(job),
     };
-    yield { facts: { ...facts, hasChangedInputs, call }, child, childPlan };
+    yield { facts: { ...facts, hasChangedInputs, hasMoved, call }, child, childPlan };
   }
 }

@@ -1,6 +1,6 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { formerInstances, type Reopening, type Skipping } from "#machines/job/status.ts";
-import { newInstance, remainingFormerInstances } from "../matrix/instances.ts";
+import { moveInstance, newInstance, remainingFormerInstances } from "../matrix/instances.ts";
 import { instanceKey } from "../matrix/matrix.ts";
 import type { JobPlan, WorkflowPlan } from "../plan.ts";
 import { instanceKeys, type Rerun, type RerunInstance, type RetrySet } from "../retry/job-work.ts";
@@ -76,13 +76,18 @@ function reopenMatrix(
   const group: JobStatus = { ...rest, ...formerInstances(old.former, left) };
   if (rerun === "all") return { [id]: group };
 
-  const reopenInstance = ({ values, from, runs }: RerunInstance): JobStatus => {
-    const instance = from && memberOf(jobs, from);
-    if (!from || !instance) return newInstance(group, values);
+  const reopenInstance = ({ values, from, runs }: RerunInstance, to: string): JobStatus => {
+    const before = from && memberOf(jobs, from);
+    if (!from || !before) return newInstance(group, to, values);
+
+    const instance = from === to ? before : moveInstance(before, from, to);
     return runs ? reopenJob(job, instance, { runAttempt, matrixAttempt: highest + 1, ...keptBy?.(from) }) : instance;
   };
 
-  const placed = rerun.map((each, index) => [instanceKey(id, index), reopenInstance(each)] as const);
+  const placed = rerun.map((each, index) => {
+    const key = instanceKey(id, index);
+    return [key, reopenInstance(each, key)] as const;
+  });
   const former = remainingFormerInstances(group.former ?? [], rerun);
   const started = sendToMatrix(group, { type: "MATRIX_RESOLVED", instances: rerun.length, former, now });
   return { [id]: started, ...Object.fromEntries(placed) };

@@ -58,8 +58,14 @@ export function* unsuccessfulJobs(context: NextAttemptContext): Generator<Unsucc
       // A job that its condition excluded passes that reason to its steps, although they are not done.
       if (status === undefined || status.phase === "Succeeded" || status.reason === "ConditionNotMet") continue;
 
-      const facts = { id, callers: [], reopenedNeed, isWholeMatrixReopened, ...cleanup };
-      yield { job, status, newId: rerun === "all" ? id : instanceKey(name, index), facts };
+      const newId = rerun === "all" ? id : instanceKey(name, index);
+      const hasMoved = (status.formerId ?? id) !== newId;
+      yield {
+        job,
+        status,
+        newId,
+        facts: { id, callers: [], reopenedNeed, isWholeMatrixReopened, hasMoved, ...cleanup },
+      };
     }
   }
 }

@@ -100,7 +100,7 @@ export function workspaceFacts(workspace: PersistentWorkspace | undefined): Work
 export function workspaceNameOf(
   owner: WorkflowRun,
   id: string,
-  { attempt = 1, collision = 0, opened }: JobFields,
+  { attempt = 1, collision = 0, opened, formerId = id }: JobFields,
 ): string {
-  return childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
+  return childWorkspaceName({ owner, job: { id: formerId }, jobAttempt: attempt, collision, opened });
 }

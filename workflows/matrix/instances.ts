@@ -1,4 +1,5 @@
 import type { FormerInstance, JobStatus } from "#api/kinds/workflow-run.ts";
+import { withFormerId } from "#api/workflows/moved-instances.ts";
 import { newJob } from "#machines/job/machine.ts";
 import { jsonEqual } from "#util/json.ts";
 import type { MatrixInstance } from "../plan.ts";
@@ -11,15 +12,21 @@ type Values = MatrixInstance["values"];
  * Creates an instance that is new to its matrix. It starts with its job's attempt number, so that no child reuses a
  * name from before a Retry. The history of earlier instances with the same values is preserved.
  */
-export function newInstance({ attempt = 1, opened, former }: JobStatus, values: Values): JobStatus {
+export function newInstance({ attempt = 1, opened, former }: JobStatus, id: string, values: Values): JobStatus {
   const known = former?.find(({ matrix }) => jsonEqual(matrix, values));
   return {
     ...newJob(),
     ...(attempt > 1 && { attempt }),
     ...(opened !== undefined && { opened }),
-    ...(known !== undefined && { attempts: known.attempts }),
+    ...(known !== undefined && { attempts: known.attempts.map((each) => withFormerId(each, known.id, id)) }),
     matrix: { ...values },
   };
+}
+
+/** Returns the status of an instance under its new ID. */
+export function moveInstance(instance: JobStatus, from: string, to: string): JobStatus {
+  const attempts = instance.attempts?.map((each) => withFormerId(each, from, to));
+  return { ...withFormerId(instance, from, to), ...(attempts && { attempts }) };
 }
 
 /** Returns the former instances that have not returned to the matrix. */

@@ -48,7 +48,9 @@ export function useFamily(run: WorkflowRun, pinnedJob: string | undefined): Live
   const retried = (isArchived ? [] : [run, ...called]).filter(
     ({ status }) => (status?.jobs?.[pinnedJob ?? ""]?.attempts?.length ?? 0) > 0,
   );
-  const labelSelector = `${ownedBy(retried)},${labels.job}=${pinnedJob}`;
+  const attempts = retried.flatMap(({ status }) => status?.jobs?.[pinnedJob ?? ""]?.attempts ?? []);
+  const jobIds = new Set(attempts.map(({ formerId = pinnedJob }) => formerId));
+  const labelSelector = `${ownedBy(retried)},${labels.job} in (${[...jobIds]})`;
   const stepRuns = useObjects<Run>(retried.length === 0 ? undefined : { resource: "runs", namespace, labelSelector });
 
   // All runs of one Workflow have the same plan, so the first run stands for the others.

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
 import { jobTree } from "./job-tree.ts";
 
 test.each([
@@ -21,4 +22,16 @@ test("the title of an Action's step is not filled in with the inputs of the Work
   const run = { metadata: { name: "r" }, spec: { inputs: { target: "prod" } }, status } as unknown as WorkflowRun;
   const [job] = jobTree(run, { called: new Map(), stepRuns: [], plans: new Map(), inputs: { target: "prod" } });
   expect(job?.steps.map((step) => step.title)).toEqual(["use", title]);
+});
+
+test("an earlier attempt of a moved instance shows the Runs that have its former ID", () => {
+  const attempts = [{ number: 1, phase: "Failed", formerId: "a.1" }];
+  const jobs = { a: { phase: "Running", instances: 1 }, "a.0": { phase: "Running", attempt: 2, attempts } };
+  const run = { metadata: { name: "r", uid: "u" }, spec: {}, status: { jobs } } as unknown as WorkflowRun;
+  const stepRuns = ["a.0", "a.1"].map((id) => ({
+    metadata: { name: id, uid: id, labels: { [labels.workflowRunUID]: "u", [labels.job]: id, [labels.attempt]: "1" } },
+    spec: { runtime: "bash" },
+  }));
+  const [matrix] = jobTree(run, { called: new Map(), stepRuns, plans: new Map(), inputs: {} }, new Map([["a.0", 1]]));
+  expect(matrix?.children[0]?.steps.map(({ runName }) => runName)).toEqual(["a.1"]);
 });

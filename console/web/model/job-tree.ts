@@ -94,8 +94,9 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const path = caller === undefined ? id : `${caller.path}/${id}`;
   const attempt = pins.get(path) ?? attemptUntil(latest, scope.until);
   const isPinned = attempt !== (latest.attempt ?? 1);
+  const labelledId = latest.attempts?.find(({ number }) => number === attempt)?.formerId ?? id;
   const isOfJob = ({ metadata: { labels: objectLabels = {} } }: KubeObject) =>
-    objectLabels[labels.workflowRunUID] === owner.metadata.uid && objectLabels[labels.job] === id;
+    objectLabels[labels.workflowRunUID] === owner.metadata.uid && objectLabels[labels.job] === labelledId;
   const isOfAttempt = (child: KubeObject) => isOfJob(child) && attemptOf(child) === attempt;
   const status = isPinned ? earlierStatus(latest, attempt, [...family.called.values().filter(isOfJob)]) : latest;
   const until = isPinned ? status.completionTime : undefined;

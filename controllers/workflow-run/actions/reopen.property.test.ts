@@ -6,6 +6,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type JobStatus, maxJobAttempts } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { timestamp } from "#util/time.ts";
 import { reopenJobs } from "#workflows/actions/reopen.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
@@ -38,6 +40,13 @@ const round = fc.record({
 /** The history of each value, as an ordered list of `number phase`. */
 type History = Map<unknown, string[]>;
 
+/** The labels of a Run or a workspace, and the value of the instance that created it. */
+interface Child {
+  readonly id: string;
+  readonly attempt: number;
+  readonly value: unknown;
+}
+
 test("instances are identified by their values across any sequence of Retries", () => {
   if (!compiled.ok) throw new Error("it does not compile");
 
@@ -45,11 +54,11 @@ test("instances are identified by their values across any sequence of Retries", 
     fc.property(fc.array(round, { minLength: 2, maxLength: 6 }), ([first, ...rounds]) => {
       if (first === undefined) return;
 
-      const used = new Set<string>();
+      const children: Child[] = [];
       const history: History = new Map();
       let jobs: Record<string, JobStatus> = { m: { phase: "Running", instances: first.list.length } };
       for (const [index, n] of first.list.entries()) jobs[`m.${index}`] = { phase: "Waiting", matrix: { n } };
-      run(jobs, first.ends, first.repeats, used, history);
+      run(jobs, first.ends, first.repeats, children, history);
       for (const [index, { list, ends, repeats }] of rounds.entries()) {
         const values = { inputs: { list: JSON.stringify(list) }, run: {} };
         const choice = { restartSuccessful: false, changed: new Set(["list"]), values };
@@ -65,11 +74,12 @@ test("instances are identified by their values across any sequence of Retries", 
         expect(list.map((_, at) => jobs[`m.${at}`]?.matrix?.n)).toEqual(list);
         for (const status of instancesOf(jobs)) {
           const old = instancesOf(before).find(({ matrix }) => matrix?.n === status.matrix?.n);
-          if (old?.phase === "Succeeded") expect(JSON.stringify(status)).toBe(JSON.stringify(old));
+          if (old?.phase === "Succeeded") expect(withoutFormerIds(status)).toBe(withoutFormerIds(old));
           else expect(status).toMatchObject({ phase: "Waiting", opened: { runAttempt: index + 2 } });
         }
 
-        run(jobs, ends, repeats, used, history);
+        run(jobs, ends, repeats, children, history);
+        expectOwnChildren(jobs, children);
         expect(recordedHistory(jobs)).toEqual(new Map([...history].filter(([, reported]) => reported.length > 0)));
       }
     }),
@@ -78,12 +88,27 @@ test("instances are identified by their values across any sequence of Retries", 
 
 const instancesOf = ({ m: _, ...instances }: Record<string, JobStatus>): JobStatus[] => Object.values(instances);
 
+const withoutFormerIds = (status: JobStatus): string =>
+  JSON.stringify(status, (key, value) => (key === "formerId" ? undefined : value));
+
+/** Checks that the children of every recorded attempt lead to the instance that created them. */
+function expectOwnChildren(jobs: Record<string, JobStatus>, children: readonly Child[]): void {
+  const jobIdOf = jobIdFinder(jobs);
+  for (const { id, attempt, value } of children) {
+    const creator = instancesOf(jobs).find(({ matrix }) => matrix?.n === value);
+    if (creator?.attempt !== attempt && !creator?.attempts?.some(({ number }) => number === attempt)) continue;
+
+    const metadata = { labels: { [labels.job]: id, [labels.attempt]: String(attempt) } };
+    expect(jobs[jobIdOf({ metadata })]).toBe(creator);
+  }
+}
+
 /** Runs every waiting instance, retries it the given number of times, and ends it. */
 function run(
   jobs: Record<string, JobStatus>,
   ends: readonly ("Succeeded" | "Failed" | "Skipped")[],
   repeats: number,
-  used: Set<string>,
+  children: Child[],
   history: History,
 ): void {
   for (const [index, [id, job]] of Object.entries(jobs).entries()) {
@@ -102,8 +127,8 @@ function run(
     let { attempt = 1, attempts = [] } = job;
     for (let n = 0; n <= repeats; n++) {
       // The names of children contain the attempt number.
-      expect(used).not.toContain(`${id} ${attempt}`);
-      used.add(`${id} ${attempt}`);
+      expect(children).not.toContainEqual(expect.objectContaining({ id, attempt }));
+      children.push({ id, attempt, value: job.matrix?.n });
       reported.push(`${attempt} ${n === repeats ? phase : "Failed"}`);
       if (n === repeats) continue;
 

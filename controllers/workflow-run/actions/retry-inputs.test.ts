@@ -228,7 +228,7 @@ test("instances with unchanged values are kept, new ones run, and removed ones k
   });
   expect(await matrix()).toEqual(["m.0 c Succeeded 1", "m.1 d Running 2"]);
   const after = await jobs();
-  expect(JSON.stringify(after["m.0"])).toBe(JSON.stringify(before["m.2"]));
+  expect(after["m.0"]).toEqual({ ...before["m.2"], formerId: "m.2" });
   expect(JSON.stringify(after.first)).toBe(JSON.stringify(before.first));
   expect(after.m).toMatchObject({
     instances: 2,

@@ -4,6 +4,7 @@ import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workf
 import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { scriptsOf } from "#api/workflows/job-times.ts";
+import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { EvictionThreshold } from "#api/workspaces/eviction.ts";
 import { awaitsJobEnd, hasJobEnded } from "#api/workspaces/job-end.ts";
@@ -62,7 +63,8 @@ export function evictionThresholdFor(
 
 /** Determines which objects a WorkflowRun no longer needs, given the status that was just stored. */
 export function followUps(observed: ObservedState, status: WorkflowRunStatus): FollowUps {
-  const owned = allOwned(observed.workspaces).map((workspace) => withJob(workspace, observed.run, status));
+  const jobIdOf = jobIdFinder(status.jobs);
+  const owned = allOwned(observed.workspaces).map((each) => withJob(each, jobIdOf(each), observed.run, status));
   const select = (matches: (jobWorkspace: JobWorkspace) => boolean) =>
     owned.filter(matches).map(({ workspace }) => workspace);
   return {
@@ -95,7 +97,7 @@ const withdrawnRuns = ({ runs }: ObservedState, { jobs = {} }: WorkflowRunStatus
     .flatMap((step) => withdrawnRunOf(step) ?? [])
     .flatMap((name) => ifOwned(runs.get(name)) ?? []);
 
-/** A workspace, and the job that its labels name. */
+/** A workspace, and its job. */
 interface JobWorkspace {
   readonly workspace: PersistentWorkspace;
   readonly run: WorkflowRun;
@@ -106,8 +108,13 @@ interface JobWorkspace {
   readonly hasFinished: boolean;
 }
 
-function withJob(workspace: PersistentWorkspace, run: WorkflowRun, status: WorkflowRunStatus): JobWorkspace {
-  const { [labels.job]: jobId = "", [labels.attempt]: attempt = 1 } = workspace.metadata.labels ?? {};
+function withJob(
+  workspace: PersistentWorkspace,
+  jobId: string,
+  run: WorkflowRun,
+  status: WorkflowRunStatus,
+): JobWorkspace {
+  const attempt = workspace.metadata.labels?.[labels.attempt] ?? 1;
   const job = status.jobs?.[jobId];
   const hasFinished = job ? hasEnded(job.phase) || Number(attempt) < (job.attempt ?? 1) : hasEnded(status.phase);
   return { workspace, run, jobId, job, hasFinished };

@@ -165,7 +165,7 @@ function* advanceMatrix(result: Accumulator, job: JobPlan): Work<void> {
 
   const matrix = context.jobStatus.phase === "Waiting" ? matrixOf(context) : undefined;
   if (matrix?.ok)
-    for (const { key, values } of matrix.instances) setJob(result, key, newInstance(context.jobStatus, values));
+    for (const { key, values } of matrix.instances) setJob(result, key, newInstance(context.jobStatus, key, values));
 
   const instances = instancesIn(result.jobs, job.id, status.instances ?? 0);
   const { maxParallel: limit = instances.length } = limitsOf(job, context.values, jobValuesOf(context));

@@ -2,7 +2,7 @@
 
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { labels } from "#api/labels.ts";
+import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { hasJobEnded } from "#api/workspaces/job-end.ts";
 import { savedArchive } from "#api/workspaces/save.ts";
@@ -20,10 +20,11 @@ const keepsArchive = ({ phase }: JobStatus): boolean => hasEnded(phase) && phase
 
 /** Records or forgets the archives of finished jobs. Returns the same object if nothing changes. */
 export function withFinishedFiles(observed: ObservedState, status: WorkflowRunStatus): WorkflowRunStatus {
+  const jobIdOf = jobIdFinder(status.jobs);
   let next = status;
   for (const workspace of allOwned(observed.workspaces)) {
     const { metadata } = workspace;
-    const id = metadata.labels?.[labels.job] ?? "";
+    const id = jobIdOf(workspace);
     const job = status.jobs?.[id];
     if (!hasJobEnded(workspace) || metadata.deletionTimestamp !== undefined) continue;
     if (job === undefined || !keepsArchive(job) || metadata.name !== workspaceNameOf(observed.run, id, job)) continue;
@@ -47,7 +48,7 @@ export function withFinishedFiles(observed: ObservedState, status: WorkflowRunSt
 /** Returns the workspaces to create after the status has been stored. */
 export function dueRestores(observed: ObservedState, { jobs = {} }: WorkflowRunStatus): ChildWorkspaceInput[] {
   return Object.entries(jobs).flatMap(([id, job]) => {
-    const { savedFiles: archive, attempt = 1, collision = 0, opened } = job;
+    const { savedFiles: archive, attempt = 1, collision = 0, opened, formerId = id } = job;
     if (archive === undefined || !keepsArchive(job)) return [];
 
     const name = workspaceNameOf(observed.run, id, job);
@@ -58,7 +59,7 @@ export function dueRestores(observed: ObservedState, { jobs = {} }: WorkflowRunS
     if (effect?.runtime === undefined) return [];
     return {
       owner: observed.run,
-      job: { id, runsOn: effect.runtime },
+      job: { id: formerId, runsOn: effect.runtime },
       jobAttempt: attempt,
       collision,
       opened,

@@ -69,8 +69,9 @@ function adoptInstances(job: JobPlan, instances: readonly RerunInstance[], adopt
   const matrix = sendToMatrix(waiting, { type: "MATRIX_RESOLVED", instances: instances.length, now: adoption.now });
 
   const placed = instances.map(({ values, from = "", runs }, index) => {
-    const instance = newInstance(waiting, values);
-    return [instanceKey(job.id, index), runs ? instance : sendToJob(job, instance, adoptEvent(from, adoption))];
+    const id = instanceKey(job.id, index);
+    const instance = newInstance(waiting, id, values);
+    return [id, runs ? instance : sendToJob(job, instance, adoptEvent(from, adoption))];
   });
   return { [job.id]: matrix, ...Object.fromEntries(placed) };
 }

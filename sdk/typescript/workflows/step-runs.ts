@@ -1,13 +1,17 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { JobAttempt, JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { FormerInstance, JobAttempt, JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { attemptKey, attemptKeyOf, jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { hasEnded, isUnconfirmed, wasRejected } from "#api/workflows/phases.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
 import { parseTime } from "#util/time.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { printable } from "../text.ts";
+import { matrixValues } from "./failures.ts";
+
+type Jobs = Readonly<Record<string, JobStatus>>;
 
 /** The known descendants of a WorkflowRun, in any order. */
 export interface Family {
@@ -201,8 +205,9 @@ function endTimeOf(run: WorkflowRun, id: string, attempt: number): string | unde
 
 /** A Retry that repeats a whole matrix moves the attempts of its instances to the matrix job. */
 function earlierAttemptsOf({ status }: WorkflowRun, id: string): JobAttempt[] {
-  const former = status?.jobs?.[groupOf(id)]?.former?.filter((instance) => instance.id === id) ?? [];
-  const attempts = [...(status?.jobs?.[id]?.attempts ?? []), ...former.flatMap((instance) => instance.attempts)];
+  const jobs = status?.jobs ?? {};
+  const former = jobs[groupOf(id)]?.former?.filter((instance) => formerName(jobs, instance) === id) ?? [];
+  const attempts = [...(jobs[id]?.attempts ?? []), ...former.flatMap((instance) => instance.attempts)];
   return attempts.toSorted((a, b) => a.number - b.number);
 }
 
@@ -217,7 +222,7 @@ function attemptAt(run: WorkflowRun, id: string, called: WorkflowRun, endTime: s
 
 /** Records the attempts of a job that started and have no Runs now. */
 function collectMissingAttempts(
-  jobs: Readonly<Record<string, JobStatus>>,
+  jobs: Jobs,
   id: string,
   children: Children["asCreated"],
   { missingAttempts, callersAt }: Walk,
@@ -244,7 +249,7 @@ const attemptName = (id: string, attempt: number) => `${id} (attempt ${attempt})
 /** Returns a job's id or, for a matrix instance, the id of its parent job. */
 const groupOf = (id: string): string => id.split(".", 1)[0] ?? id;
 
-const indexOf = (id: string): number => (id.includes(".") ? Number(id.slice(id.indexOf(".") + 1)) : -1);
+const indexOf = (id: string): number => (id.includes(".") ? Number.parseInt(id.slice(id.indexOf(".") + 1), 10) : -1);
 
 /** Returns each job followed by its instances, which may include instances that are no longer in its matrix. */
 function jobIds(ids: readonly string[]): string[] {
@@ -258,10 +263,25 @@ interface Child<T extends KubeObject> {
   readonly object: T;
 }
 
+/** An instance that has left its matrix is named with its values, if another instance now has its ID. */
+function formerName(jobs: Jobs, { id, matrix }: FormerInstance): string {
+  const values = printable(matrixValues(matrix));
+  return jobs[id] === undefined || values === "" ? id : `${id} (${values})`;
+}
+
 function childrenBy<T extends KubeObject>(owner: WorkflowRun, objects: readonly T[]): Child<T>[] {
+  const jobs = owner.status?.jobs ?? {};
+  const jobIdOf = jobIdFinder(jobs);
+  const formerNames = new Map<string, string>();
+  for (const instance of Object.values(jobs).flatMap(({ former = [] }) => former)) {
+    for (const { formerId = instance.id, number } of instance.attempts)
+      formerNames.set(attemptKey(formerId, number), formerName(jobs, instance));
+  }
+
   return objects.flatMap((object) => {
-    const job = object.metadata.labels?.[labels.job];
-    if (job === undefined || !isChildOf(object, owner)) return [];
+    if (object.metadata.labels?.[labels.job] === undefined || !isChildOf(object, owner)) return [];
+
+    const job = formerNames.get(attemptKeyOf(object)) ?? jobIdOf(object);
     return [{ job, attempt: Number(object.metadata.labels?.[labels.attempt] ?? 1), object }];
   });
 }

@@ -12,9 +12,10 @@ const isAvailable = ({ deleted, produced, isOptional, hasReopenedInstances }: Ne
 
 function canContinue({ steps, call, ...job }: PartialJob, ignoreCleanup: boolean): boolean {
   if (job.hasChangedInputs || job.reopenedNeed || job.isWholeMatrixReopened || job.undoneBy) return false;
+  if (job.hasMoved) return false;
   if ((job.cleanupJob || steps?.laterSteps.length) && (!ignoreCleanup || steps?.isGithubJob)) return false;
   if (steps?.attemptUse.finishedStep && steps.attemptUse.isUsedLater) return false;
-  if (call) return call.hasResults && !call.hasMoved && !call.passesRunAttempt;
+  if (call) return call.hasResults && !call.passesRunAttempt;
   return steps?.workspace?.phase === "Bound" && !(steps.hasServices || steps.conditionalStep || steps.openSession);
 }
 

@@ -71,7 +71,7 @@ const reuses = (["Available", "Expired", "Deleted"] as const).map((state) => ({
 export const partialJob = { id: "a", callers: [], hasChangedInputs: false, isWholeMatrixReopened: false };
 export const stepFacts = { laterSteps: [], hasServices: false, isGithubJob: false, attemptUse: { isUsedLater: false } };
 const steps = { ...stepFacts, workspace: { mode: "RuntimePodLocal", phase: "Bound" } } as const;
-const call = { hasResults: true, hasMoved: false, passesRunAttempt: false };
+const call = { hasResults: true, passesRunAttempt: false };
 const partialJobs = [
   { steps },
   { steps, hasChangedInputs: true },
@@ -82,6 +82,7 @@ const partialJobs = [
   { steps: { ...steps, hasServices: true } },
   { steps: { ...steps, openSession: "shell" } },
   { steps: stepFacts },
+  { steps, hasMoved: true },
   { steps, undoneBy: "undo" },
   { steps, cleanupJob: "undo" },
   { steps: { ...steps, laterSteps: ["undo"], isGithubJob: true } },
@@ -90,7 +91,7 @@ const partialJobs = [
   { steps: { ...steps, attemptUse: { finishedStep: "one", isUsedLater: true } } },
   { call },
   { call: { ...call, hasResults: false } },
-  { call: { ...call, hasMoved: true } },
+  { call, hasMoved: true },
   { call: { ...call, passesRunAttempt: true } },
 ].map((facts) => ({ ...partialJob, ...facts }));
 export const selectedJob = (id: string, ...ancestors: string[]) => ({

@@ -125,7 +125,7 @@ function checkRetry(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: Wo
       (!isStale || staysSkipped) &&
       !(status.phase === "Succeeded" && cleanup.isNeededAgain) &&
       !readsChangedStrategy(job, kept, old, workflowRun) &&
-      successors.some((successor) => jsonEqual(successor.status, status));
+      successors.some((successor) => jsonEqual(withoutIds(successor.status), withoutIds(status)));
     cluster.check("a kept result is still valid", isValid, subject, details);
   }
 
@@ -182,6 +182,12 @@ function checkRetry(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: Wo
     cluster.check("a successful job runs again only for a reason", kept !== undefined || hasReason, subject, details);
   }
 }
+
+/** A kept instance changes only in the IDs that it records when it moves. */
+const withoutIds = ({ formerId: _, attempts, ...rest }: JobView["status"]) => ({
+  ...rest,
+  attempts: attempts?.map(({ formerId: _id, ...attempt }) => attempt) ?? [],
+});
 
 /** Describes what the later jobs have done to a job's work. */
 function cleanupAfter(id: string, jobs: WorkflowSpec["jobs"], old: WorkflowRun, isReopened: (id: string) => boolean) {

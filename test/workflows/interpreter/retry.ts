@@ -242,14 +242,25 @@ function followsCleanupJob({ retry, old }: RetryPlan, id: string): boolean {
   return retry.fromFailedStep === true && !retry.ignoreCleanup && mayBeUndone(old, id);
 }
 
+/** Whether this Retry or an earlier Retry has moved an instance since it ran. */
+function ranAtOtherIndex(plan: RetryPlan, id: string, { matrix, ranAtIndex }: JobResult, index: number): boolean {
+  const { old, current, recomputed } = plan;
+  const spec = required(old.workflow.jobs[id]);
+  const after =
+    recomputed.includes(id) && !rerunsWholeJob(plan, id) && tryEvaluate(() => expandMatrix(spec, runContexts(current)));
+  const ranAt = ranAtIndex ?? index;
+  return after ? instanceKey(id, after[ranAt]) !== instanceKey(id, matrix) : ranAt !== index;
+}
+
 /** Marks the Batches of a job that repeat only their failed items. */
 function continueBatches(plan: RetryPlan, id: string): void {
-  const { retry, old, current, next, changed, recomputed, dependents } = plan;
+  const { retry, old, next, changed, dependents } = plan;
   const result = required(old.jobs.get(id));
   const keepsInstances = result.instances && !rerunsWholeJob(plan, id);
   const isOutdated = [...changed, ...dependents].includes(id);
-  for (const [index, { hasBatch, phase, matrix }] of (result.instances ?? [result]).entries()) {
-    if (matrix && (!keepsInstances || (recomputed.includes(id) && hasMoved(current, id, index)))) continue;
+  for (const [index, instance] of (result.instances ?? [result]).entries()) {
+    const { hasBatch, phase, matrix } = instance;
+    if (matrix && (!keepsInstances || ranAtOtherIndex(plan, id, instance, index))) continue;
     if (retry.failedItems && hasBatch && phase !== "Succeeded" && !isOutdated && !isUndone(old, id))
       next.continuedBatches.add(instanceKey(id, matrix));
   }
@@ -271,7 +282,7 @@ function keepResults(plan: RetryPlan, id: string): void {
     if (isSelected(id, instance, index)) continue;
     if (recomputed.includes(id) && usesChangedStrategy(current, id, index)) continue;
 
-    next.keptInstances.set(instanceKey(id, instance.matrix), instance);
+    next.keptInstances.set(instanceKey(id, instance.matrix), { ranAtIndex: index, ...instance });
   }
 }
 
@@ -287,9 +298,9 @@ function continueJob(plan: RetryPlan, id: string): boolean {
     if (remaining && !remaining.some((matrix) => instanceKey(id, matrix) === key)) continue;
     if (result.phase === "Succeeded" || next.keptInstances.has(key)) continue;
 
-    const hasNewIndex = remaining ? instanceKey(id, remaining[index]) !== key : false;
+    const hasNewIndex = ranAtOtherIndex(plan, id, result, index);
     if (!continueCall(plan, id, result, hasNewIndex)) return false;
-    if (retry.fromFailedStep && !continueSteps(plan, id, result)) return false;
+    if (retry.fromFailedStep && !continueSteps(plan, id, result, hasNewIndex)) return false;
   }
 
   return true;
@@ -319,11 +330,12 @@ function continueCall(plan: RetryPlan, id: string, result: JobResult, hasNewInde
 }
 
 /** Keeps the steps before the failed step. Returns false if the Retry must be rejected. */
-function continueSteps(plan: RetryPlan, id: string, result: JobResult): boolean {
+function continueSteps(plan: RetryPlan, id: string, result: JobResult, hasNewIndex: boolean): boolean {
   const { program, retry, applied, old, next, changedInputs, gated, forCleanup, dependents } = plan;
   const spec = required(old.workflow.jobs[id]);
   const isStale =
     changedInputs.length > 0 ||
+    hasNewIndex ||
     gated.includes(id) ||
     isUndone(old, id) ||
     dependents.includes(id) ||

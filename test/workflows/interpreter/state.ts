@@ -52,6 +52,8 @@ export interface JobResult extends Result {
   /** `fail-fast` cancelled or skipped the instance. */
   readonly isFailFastVictim?: boolean;
   readonly matrix?: Contexts;
+  /** The index under which a kept instance ran. */
+  readonly ranAtIndex?: number;
   readonly isEmptyMatrix?: boolean;
   readonly instances?: readonly JobResult[];
   /** A concurrency group replaced the job, an instance or the called work, before any other request to stop. */
