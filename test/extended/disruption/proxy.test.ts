@@ -35,7 +35,9 @@ test.runIf(ownCluster).each([false, true])(
 
     const page = await readFile("docs/operations/managed-clusters.md", "utf8");
     const blocks = page.slice(page.indexOf("## Use an HTTP proxy")).matchAll(/```yaml\n(.*?)```/gs);
-    const [proxy, ca] = [...blocks].map(([, block = ""]) => parse(block).runtimes.bash);
+    const [proxy, ca] = [...blocks]
+      .map(([, block = ""]) => parse(block).runtimes)
+      .map(({ bash, python }) => bash ?? python);
     const containers = [{ name: "runtime", image: image("kruntimes-bash"), env: proxy.env }];
     const runtime = bashRuntime(own.name, {
       template: { spec: podSpec({ containers, volumes: ca.volumes }) },
