@@ -1,28 +1,43 @@
 /** A Retry can give the instances of a matrix other IDs, but their children keep the old IDs in labels and names. */
 
-import type { JobAttempt, JobStatus } from "../kinds/workflow-run.ts";
+import type { FormerInstance, JobAttempt, JobStatus } from "../kinds/workflow-run.ts";
 import { labels } from "../labels.ts";
 import type { NewMeta } from "../meta.ts";
 
+type Jobs = Readonly<Record<string, JobStatus>>;
 type Child = { readonly metadata: Pick<NewMeta, "labels"> };
 
-/** Identifies an attempt of a job by the ID that the job had at that time. */
-export const attemptKey = (id: string, attempt: number | string): string => `${id} ${attempt}`;
+/** Names an instance that has left its matrix, so that it differs from the instance that now has its ID. */
+export const formerName = (jobs: Jobs, { id }: FormerInstance): string =>
+  jobs[id] === undefined ? id : `${id} (removed)`;
 
-export const attemptKeyOf = ({ metadata }: Child): string =>
-  attemptKey(metadata.labels?.[labels.job] ?? "", metadata.labels?.[labels.attempt] ?? 1);
+/**
+ * Returns a function that finds the job that created a child. The result is a key of `status.jobs` or a
+ * {@link formerName}.
+ */
+export function jobIdFinder(jobs: Jobs = {}): (child: Child) => string {
+  const creators = new Map<string, string>();
+  const add = (
+    name: string,
+    labelledId: string | undefined,
+    { number, phase }: Pick<JobAttempt, "number" | "phase">,
+  ) => {
+    // A Skip creates no children, and can use a number that another instance has used under the same ID.
+    if (labelledId !== undefined && phase !== "Skipped") creators.set(`${labelledId} ${number}`, name);
+  };
 
-/** Returns a function that finds the key in `status.jobs` of the job that created a child. */
-export function jobIdFinder(jobs: Readonly<Record<string, JobStatus>> = {}): (child: Child) => string {
-  const moved = new Map<string, string>();
-  for (const [id, { attempts = [], attempt, formerId }] of Object.entries(jobs)) {
-    for (const each of [...attempts, { number: attempt, formerId }]) {
-      if (each.formerId !== undefined && each.number !== undefined)
-        moved.set(attemptKey(each.formerId, each.number), id);
+  for (const [id, { attempts = [], former = [], attempt, phase, formerId }] of Object.entries(jobs)) {
+    if (attempt !== undefined) add(id, formerId, { number: attempt, phase });
+    for (const each of attempts) add(id, each.formerId, each);
+    for (const instance of former) {
+      for (const each of instance.attempts) add(formerName(jobs, instance), each.formerId ?? instance.id, each);
     }
   }
 
-  return (child) => moved.get(attemptKeyOf(child)) ?? child.metadata.labels?.[labels.job] ?? "";
+  return ({ metadata }) => {
+    const { [labels.job]: id = "", [labels.attempt]: attempt = 1 } = metadata.labels ?? {};
+    return creators.get(`${id} ${attempt}`) ?? id;
+  };
 }
 
 /** Records the ID under which an attempt ran, when its instance moves from one ID to another. */

@@ -27,7 +27,8 @@ export async function debugHint(run: WorkflowRun, cluster: ClusterContext): Prom
 
   const lines = [`To debug job ${id} in a shell, use ${command("exec", failed.length > 1 ? ["--job", id] : [])}.`];
   // A child run cannot be retried, and the last steps of a GitHub job usually prevent it from continuing.
-  if (callerOf(run) === undefined && !isGithubRun(run))
+  const hasMovedJob = failed.some(({ formerId }) => formerId !== undefined);
+  if (callerOf(run) === undefined && !isGithubRun(run) && !hasMovedJob)
     lines.push(`To continue with the same code, use ${command("retry", ["--from-failed-step"])}.`);
   return lines.map((line) => printable(line));
 }

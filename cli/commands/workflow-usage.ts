@@ -1,6 +1,6 @@
 import { isFromArchive } from "#api/archive/api.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { jobIdFinder } from "#api/workflows/moved-instances.ts";
@@ -70,10 +70,12 @@ async function listSteps(ownerUids: readonly string[], { client, namespace }: Cl
   return steps;
 }
 
+const runNamesOf = ({ steps = [] }: JobStatus): string[] =>
+  steps.flatMap((step) => [step, ...(step.steps ?? [])]).flatMap(({ runName }) => runName ?? []);
+
 /** The Runs of adopted jobs belong to earlier runs. */
 async function adoptedSteps(run: WorkflowRun, cluster: ClusterContext): Promise<Run[]> {
-  const steps = Object.values(run.status?.jobs ?? {}).flatMap((job) => job.steps ?? []);
-  const names = new Set(steps.flatMap((step) => step.steps ?? [step]).map(({ runName }) => runName));
+  const names = new Set(Object.values(run.status?.jobs ?? {}).flatMap(runNamesOf));
   return (await listSteps(originUids(run), cluster)).filter(({ metadata }) => names.has(metadata.name));
 }
 
@@ -87,8 +89,7 @@ function omissions(owners: readonly WorkflowRun[], steps: readonly Run[]): strin
       const [id] = key.split(".");
       if (job.batchName !== undefined) return `job ${id} is not shown, because a Batch does not record its usage`;
 
-      const allSteps = job.steps?.flatMap((step) => [step, ...(step.steps ?? [])]) ?? [];
-      const isIncomplete = [job.workflowRunName, ...allSteps.map(({ runName }) => runName)].some(isMissing);
+      const isIncomplete = [job.workflowRunName, ...runNamesOf(job)].some(isMissing);
       return isIncomplete ? `some steps of job ${id} are not shown, because their Runs were not found` : [];
     });
   return [...new Set(notes)];
@@ -96,8 +97,13 @@ function omissions(owners: readonly WorkflowRun[], steps: readonly Run[]): strin
 
 function rowsOf(steps: readonly Run[], owners: readonly WorkflowRun[]): string[][] {
   const finders = new Map(owners.map(({ metadata, status }) => [metadata.uid, jobIdFinder(status?.jobs)]));
-  const jobOf = (step: Run) =>
-    (finders.get(step.metadata.labels?.[labels.workflowRunUID] ?? "") ?? jobIdFinder())(step);
+  // The Runs of adopted instances have the IDs of the earlier run.
+  const jobs = owners.flatMap(({ status }) => Object.entries(status?.jobs ?? {}));
+  const named = new Map(jobs.flatMap(([id, job]) => runNamesOf(job).map((name) => [name, id])));
+  const jobOf = (step: Run) => {
+    const findJob = finders.get(step.metadata.labels?.[labels.workflowRunUID] ?? "") ?? jobIdFinder();
+    return named.get(step.metadata.name) ?? findJob(step);
+  };
   const orderOf = (step: Run) => `${jobOf(step)} ${step.status?.startTime}`;
   return steps.toSorted((a, b) => orderOf(a).localeCompare(orderOf(b))).map((step) => rowOf(jobOf(step), step));
 }

@@ -12,6 +12,7 @@ import { notableReason } from "#sdk/workflows/condense-tree.ts";
 import { awaitsPod, displayPhase } from "#sdk/workflows/display-phase.ts";
 import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import { formatDuration } from "#util/duration.ts";
+import { stableJson } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { stepLabel } from "./label.ts";
 import { hasSameCause, stuckJobs, stuckLines, withoutStuckSteps } from "./stuck.ts";
@@ -82,16 +83,30 @@ function factsOf(view: View): Map<string, Fact> {
 
 type Label = (path: readonly string[]) => string;
 
+/** A Retry can change the ID of an instance, but not its values. Instances with the same values are counted. */
+function jobIdentifier(): (id: string, job: JobStatus) => string {
+  const counts = new Map<string, number>();
+  return (id, { matrix }) => {
+    if (matrix === undefined) return id;
+
+    const values = `${id.split(".")[0]} ${stableJson(matrix)}`;
+    const count = (counts.get(values) ?? 0) + 1;
+    counts.set(values, count);
+    return `${values} #${count}`;
+  };
+}
+
 function* workflowFacts(
   run: WorkflowRun,
   used: UsedRuns,
   parents: readonly string[],
   label: Label,
 ): Iterable<[string, Fact]> {
+  const identify = jobIdentifier();
   for (const [id, job] of Object.entries(run.status?.jobs ?? {})) {
     const path = [...parents, id];
     // A run that is retried from the archive keeps its name, but not its UID.
-    const key = `${run.metadata.name}/${id}`;
+    const key = `${run.metadata.name}/${identify(id, job)}`;
     if (isComparison(id, run.status) && job.phase !== "Failed") continue;
     if (job.origin !== undefined) {
       const line = `${label(path)} ${job.phase} (kept from ${job.origin.name})`;

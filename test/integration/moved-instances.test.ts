@@ -51,12 +51,7 @@ test("the logs of an instance include all of its attempts, and no other instance
   expect(await logsOf("each.0")).toEqual(east);
   expect(await logsOf("each.1")).toEqual(west);
   expect(await logsOf("each.2")).toEqual(south);
-  expect(await logsOf("each")).toEqual([
-    ...east,
-    "each.0 (region: north) (attempt 1)/write | north",
-    ...west,
-    ...south,
-  ]);
+  expect(await logsOf("each")).toEqual([...east, "each.0 (removed) (attempt 1)/write | north", ...west, ...south]);
 });
 
 test("krt workflow usage lists steps under the new IDs", async () => {
@@ -64,6 +59,27 @@ test("krt workflow usage lists steps under the new IDs", async () => {
 
   const { out } = await krt("workflow", "usage", "usage");
   expect(out).toMatch(/^each\.0 +check .* usage-each-2-/m);
+  expect(out).toMatch(/^each\.0 \(removed\) +check .* usage-each-0-/m);
+});
+
+test("the attempt number of a Skip hides no log of another instance", async () => {
+  await renumber("skip", { steps });
+  // `west` moves away from each.1, where it has run in attempt 2. The Skip gives `east` that number under the same ID.
+  await krt("workflow", "retry", "skip", "--job", "each.2", "--set", 'regions=["west", "east", "south"]', "--follow");
+  await krt("workflow", "skip", "skip", "--job", "each.1", "--follow");
+  await krt("workflow", "retry", "skip", "--job", "each.0", "--set", 'regions=["west", "south", "east"]', "--follow");
+
+  const { out } = await krt("logs", "workflowrun/skip", "--job", "each.0");
+  expect(out).toBe("each.0 (attempt 2)/write | west\neach.0 (attempt 5)/write | west\n");
+});
+
+test("--follow reports only the instances that run again", async () => {
+  await renumber("follow", { steps });
+
+  const set = ["--set", 'regions=["south", "east", "west"]'];
+  const { out, err } = await krt("workflow", "retry", "follow", "--job", "each.2", ...set, "--follow");
+  const reported = `${out}${err}`.matchAll(/^(each\.\d)\S* (?:Succeeded|Failed)/gm);
+  expect(new Set([...reported].map(([, id]) => id))).toEqual(new Set(["each.0"]));
 });
 
 test("krt workflow exec opens the files of a moved instance, even after its Pod is replaced", async () => {

@@ -26,7 +26,8 @@ test("the title of an Action's step is not filled in with the inputs of the Work
 
 test("an earlier attempt of a moved instance shows the Runs that have its former ID", () => {
   const attempts = [{ number: 1, phase: "Failed", formerId: "a.1" }];
-  const jobs = { a: { phase: "Running", instances: 1 }, "a.0": { phase: "Running", attempt: 2, attempts } };
+  const former = [{ id: "a.0", attempts: [{ number: 1, phase: "Failed" }] }];
+  const jobs = { a: { phase: "Running", instances: 1, former }, "a.0": { phase: "Running", attempt: 2, attempts } };
   const run = { metadata: { name: "r", uid: "u" }, spec: {}, status: { jobs } } as unknown as WorkflowRun;
   const stepRuns = ["a.0", "a.1"].map((id) => ({
     metadata: { name: id, uid: id, labels: { [labels.workflowRunUID]: "u", [labels.job]: id, [labels.attempt]: "1" } },

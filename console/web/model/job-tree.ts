@@ -8,6 +8,7 @@ import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { deadlineOf, type JobTimes } from "#api/workflows/job-times.ts";
+import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { shownJobs } from "#api/workflows/shown-jobs.ts";
 import type { PlannedJob } from "#console/protocol.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
@@ -94,9 +95,9 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const path = caller === undefined ? id : `${caller.path}/${id}`;
   const attempt = pins.get(path) ?? attemptUntil(latest, scope.until);
   const isPinned = attempt !== (latest.attempt ?? 1);
-  const labelledId = latest.attempts?.find(({ number }) => number === attempt)?.formerId ?? id;
-  const isOfJob = ({ metadata: { labels: objectLabels = {} } }: KubeObject) =>
-    objectLabels[labels.workflowRunUID] === owner.metadata.uid && objectLabels[labels.job] === labelledId;
+  const jobIdOf = jobIdFinder(isPinned ? owner.status?.jobs : {});
+  const isOfJob = (child: KubeObject) =>
+    child.metadata.labels?.[labels.workflowRunUID] === owner.metadata.uid && jobIdOf(child) === id;
   const isOfAttempt = (child: KubeObject) => isOfJob(child) && attemptOf(child) === attempt;
   const status = isPinned ? earlierStatus(latest, attempt, [...family.called.values().filter(isOfJob)]) : latest;
   const until = isPinned ? status.completionTime : undefined;

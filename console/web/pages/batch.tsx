@@ -6,6 +6,7 @@ import { timelineOf } from "#api/history/timeline.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import type { BatchPermissions, ItemErrors } from "#console/protocol.ts";
 import { apiRequest, pathTo } from "../browser/api.ts";
 import { type Fetched, useFetched } from "../live/fetched.ts";
@@ -37,7 +38,7 @@ export function BatchPage({ namespace, name }: { readonly namespace: string; rea
             <header class="head">
               <h1>{name}</h1>
               {owner !== undefined && isFailed ? (
-                <RetryJob namespace={namespace} batch={name} owner={owner} job={job} />
+                <RetryJob of={batch} owner={owner} />
               ) : (
                 !isFromArchive(batch) && <BatchActions of={batch} />
               )}
@@ -107,13 +108,15 @@ function BatchActions({ of: batch }: { readonly of: Batch }) {
 }
 
 /** A workflow would not notice another attempt of its Batch, so the Retry goes to the WorkflowRun. */
-function RetryJob({ namespace, batch, owner, job }: Readonly<Record<"namespace" | "batch" | "owner" | "job", string>>) {
+function RetryJob({ of: batch, owner }: { readonly of: Batch; readonly owner: string }) {
+  const { namespace = "", name } = batch.metadata;
   const { route } = useLocation();
   const { act } = usePermissions(namespace);
   const { object: run, isMissing } = useObject<WorkflowRun>({ resource: "workflowruns", namespace, name: owner });
   if (!act || (run === undefined && !isMissing)) return null;
 
-  const isReplaced = run !== undefined && run.status?.jobs?.[job]?.batchName !== batch;
+  const job = jobIdFinder(run?.status?.jobs)(batch);
+  const isReplaced = run !== undefined && run.status?.jobs?.[job]?.batchName !== name;
   const rerun = run && !isReplaced ? rerunVerb(run, { id: job, path: job }) : undefined;
   const verbs = rerun ? [{ ...onlyFailedItems(rerun), label: "Retry" }] : [];
   const showJob = () => route(runPath(namespace, owner, job));

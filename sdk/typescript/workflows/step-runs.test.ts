@@ -209,7 +209,7 @@ const cases: Record<
       ],
       runs: [child(aRun("m1", undefined), "c", { job: "m.0", attempt: 1, step: "test" })],
     },
-    want: ["call (attempt 1)/m.0 (attempt 1)/test m1 *", "call (attempt 2)/m.0 (attempt 2)/test m2"],
+    want: ["call (attempt 1)/m.0 (removed) (attempt 1)/test m1 *", "call (attempt 2)/m.0 (attempt 2)/test m2"],
   },
   "a continued call keeps its attempts after a Retry has repeated its matrix with other values": {
     jobs: {
@@ -228,7 +228,7 @@ const cases: Record<
         }),
       ],
     },
-    want: ["m.0 (attempt 2)/a/test a1 *"],
+    want: ["m.0 (removed) (attempt 2)/a/test a1 *"],
   },
   "the steps of a called run that has yet to follow a Retry are listed in the caller's earlier attempt": {
     jobs: {

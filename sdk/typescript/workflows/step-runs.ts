@@ -1,17 +1,14 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { FormerInstance, JobAttempt, JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobAttempt, JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { attemptKey, attemptKeyOf, jobIdFinder } from "#api/workflows/moved-instances.ts";
+import { formerName, jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { hasEnded, isUnconfirmed, wasRejected } from "#api/workflows/phases.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
 import { parseTime } from "#util/time.ts";
 import { isChildOf } from "#workflows/children/meta.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
 import { printable } from "../text.ts";
-import { matrixValues } from "./failures.ts";
-
-type Jobs = Readonly<Record<string, JobStatus>>;
 
 /** The known descendants of a WorkflowRun, in any order. */
 export interface Family {
@@ -222,7 +219,7 @@ function attemptAt(run: WorkflowRun, id: string, called: WorkflowRun, endTime: s
 
 /** Records the attempts of a job that started and have no Runs now. */
 function collectMissingAttempts(
-  jobs: Jobs,
+  jobs: Readonly<Record<string, JobStatus>>,
   id: string,
   children: Children["asCreated"],
   { missingAttempts, callersAt }: Walk,
@@ -263,26 +260,11 @@ interface Child<T extends KubeObject> {
   readonly object: T;
 }
 
-/** An instance that has left its matrix is named with its values, if another instance now has its ID. */
-function formerName(jobs: Jobs, { id, matrix }: FormerInstance): string {
-  const values = printable(matrixValues(matrix));
-  return jobs[id] === undefined || values === "" ? id : `${id} (${values})`;
-}
-
 function childrenBy<T extends KubeObject>(owner: WorkflowRun, objects: readonly T[]): Child<T>[] {
-  const jobs = owner.status?.jobs ?? {};
-  const jobIdOf = jobIdFinder(jobs);
-  const formerNames = new Map<string, string>();
-  for (const instance of Object.values(jobs).flatMap(({ former = [] }) => former)) {
-    for (const { formerId = instance.id, number } of instance.attempts)
-      formerNames.set(attemptKey(formerId, number), formerName(jobs, instance));
-  }
-
+  const jobIdOf = jobIdFinder(owner.status?.jobs);
   return objects.flatMap((object) => {
     if (object.metadata.labels?.[labels.job] === undefined || !isChildOf(object, owner)) return [];
-
-    const job = formerNames.get(attemptKeyOf(object)) ?? jobIdOf(object);
-    return [{ job, attempt: Number(object.metadata.labels?.[labels.attempt] ?? 1), object }];
+    return [{ job: jobIdOf(object), attempt: Number(object.metadata.labels?.[labels.attempt] ?? 1), object }];
   });
 }
 

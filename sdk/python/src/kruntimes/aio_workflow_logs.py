@@ -13,7 +13,7 @@ from .aio_concurrency import sleep
 from .aio_logs import require_logs
 from .aio_objects import list_all
 from .errors import NoAgentError, StatusError, TransportError
-from .job_attempts import Caller, Job, Position
+from .job_attempts import Caller, Job, Position, moved_attempts, with_former_instances
 from .requests import Request, resource_path
 from .workflows import ENDED, LABELS, StepLogLine, is_from_archive, jobs_of
 
@@ -121,21 +121,22 @@ class AsyncWorkflowLog:
     async def _steps_of(self, run: Mapping[str, Any], caller: Caller | None = None, adopted_from: str | None = None) -> list[_Step]:
         """Returns the steps that have started, ordered by job, then attempt, then step."""
         steps: list[_Step] = []
-        jobs = jobs_of(run)
+        jobs = with_former_instances(jobs_of(run))
+        moved = moved_attempts(jobs)
         for name, status in jobs.items():
-            job = Job(name, status, caller, jobs.get(name.rpartition(".")[0], {}))
+            job = Job(name, status, caller)
             origin = adopted_from or status.get("origin", {}).get("name")
-            found = await self._earlier_steps(run, job) + await self._current_steps(job, origin)
+            found = await self._earlier_steps(run, job, moved) + await self._current_steps(job, origin)
             # The steps of a continued call were found job by job, across the attempts of the caller.
             steps += sorted(found, key=lambda step: step.position.attempt)
         return steps
 
-    async def _earlier_steps(self, run: Mapping[str, Any], job: Job) -> list[_Step]:
+    async def _earlier_steps(self, run: Mapping[str, Any], job: Job, moved: Mapping[tuple[str, int], str]) -> list[_Step]:
         steps: list[_Step] = []
         for child in await self._children_of(run) if job.attempt > 1 else []:
             name, labels = child["metadata"]["name"], child["metadata"]["labels"]
-            attempt = _attempt_of(child)
-            if labels.get(f"{LABELS}/job") != job.name or attempt >= job.attempt:
+            attempt, labelled_job = _attempt_of(child), labels.get(f"{LABELS}/job")
+            if moved.get((labelled_job, attempt), labelled_job) != job.name or attempt >= job.attempt:
                 continue
             if child["kind"] == "Run":
                 steps.append(_Step(name, job.position(attempt).of_step(labels.get(f"{LABELS}/step", name)), True))

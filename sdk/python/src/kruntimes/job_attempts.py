@@ -7,6 +7,29 @@ from dataclasses import dataclass
 from typing import Any
 
 
+def with_former_instances(jobs: Mapping[str, Any]) -> dict[str, Any]:
+    """Adds the instances that have left their matrix, as jobs that have only earlier attempts."""
+    found: dict[str, Any] = {}
+    for name, status in jobs.items():
+        found[name] = status
+        for instance in status.get("former", []):
+            key = f"{instance['id']} (removed)" if instance["id"] in jobs else instance["id"]
+            attempts = [*found.get(key, {}).get("attempts", []), *({"formerId": instance["id"], **one} for one in instance["attempts"])]
+            found[key] = {"attempt": max(one["number"] for one in attempts) + 1, "attempts": attempts}
+    return found
+
+
+def moved_attempts(jobs: Mapping[str, Any]) -> dict[tuple[str, int], str]:
+    """Maps the job and the attempt in the labels of a child to the ID that a Retry has given its instance since."""
+    return {
+        (one["formerId"], one["number"]): name
+        for name, status in jobs.items()
+        for one in (*status.get("attempts", []), {**status, "number": status.get("attempt", 0)})
+        # A Skip creates no children, and can use a number that another instance has used under the same ID.
+        if "formerId" in one and one.get("phase") != "Skipped"
+    }
+
+
 @dataclass(frozen=True)
 class Position:
     path: tuple[str, ...]
@@ -22,8 +45,6 @@ class Job:
     name: str
     status: Mapping[str, Any]
     caller: Caller | None
-    matrix_job: Mapping[str, Any]
-    """The status of the matrix job, if this job is one of its instances."""
 
     @property
     def attempt(self) -> int:
@@ -32,9 +53,7 @@ class Job:
     @property
     def end_times(self) -> dict[int, str]:
         """When the recorded attempts ended, oldest first."""
-        # A Retry that repeats a whole matrix moves the attempts of its instances to the matrix job.
-        former = [one for instance in self.matrix_job.get("former", []) if instance["id"] == self.name for one in instance["attempts"]]
-        attempts = [*former, *self.status.get("attempts", []), {**self.status, "number": self.attempt}]
+        attempts = [*self.status.get("attempts", []), {**self.status, "number": self.attempt}]
         return {one["number"]: one["completionTime"] for one in attempts if "completionTime" in one}
 
     def position(self, attempt: int) -> Position:
