@@ -71,9 +71,16 @@ export function createFamily({ workflowRuns: cache }: Pick<Informers, "workflowR
   function holderOf(run: WorkflowRun, level: number): WorkflowRun | undefined {
     const parent = level >= maxLevels ? undefined : parentOf(run);
     // An end propagates one level at a time. Until the intermediate run has followed, its descendants stay as they are.
-    if (level > 1 && parent !== undefined && !isNeededBy(parent, run) && !hasEnded(run.status?.phase)) return parent;
+    // So does a run whose suspension the end has overridden. It would otherwise skip its cleanup before it sees the end.
+    const isEnding = parent !== undefined && !isNeededBy(parent, run) && !hasEnded(run.status?.phase);
+    if (isEnding && (level > 1 || wasSuspended(parent, level + 1))) return parent;
     if (parent === undefined || parent.status?.phase === "Stopping") return undefined;
     return parent.status?.phase === "Suspended" ? parent : holderOf(parent, level + 1);
+  }
+
+  function wasSuspended(run: WorkflowRun | undefined, level: number): boolean {
+    if (run === undefined || level > maxLevels) return false;
+    return run.status?.suspended === true || wasSuspended(parentOf(run), level + 1);
   }
 
   function* below(run: WorkflowRun, level: number): Iterable<WorkflowRun> {
