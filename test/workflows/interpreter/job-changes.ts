@@ -111,6 +111,17 @@ const readsConfigMap = (version: Version, id: string): boolean =>
   !hasOnlyGates(required(version.run.workflow.jobs[id])) &&
   JSON.stringify([ownPartsOf(version, id), usedPartsOf(version, id)]).includes("configMapKeyRef");
 
+/** A job has no record if it has timed out, or has failed before it started. A call unites the records of its jobs. */
+function lacksRecord(old: Version, { phase, called, workspace, hasBatch, hasTimedOut }: JobResult): boolean {
+  if (called === undefined) return hasTimedOut === true || (phase === "Failed" && !workspace && !hasBatch);
+
+  const inner = { ...old, run: called };
+  return [...called.jobs].some(
+    ([id, result]) =>
+      readsConfigMap(inner, id) && (result.instances ?? [result]).some((work) => lacksRecord(inner, work)),
+  );
+}
+
 function knownChanges(old: StoredRun, current: StoredRun): string[] | undefined {
   const files = changedFiles(old, current);
   return files?.length === 0 || current.plan.hasComparison ? files : undefined;
@@ -169,7 +180,7 @@ export function changesOf(old: Version, current: Version, id: string, result: Jo
     commit: own.includes("run.commit") && current.run.git.commit !== old.run.git.commit,
     attempt: (reads("run.attempt") || reads("job.attempt")) && attempts.some((attempt) => attempt !== 1),
     "used file": usesChangedFile(old, current, id, result),
-    "unrecorded ConfigMap": readsConfigMap(current, id) && keepableWork(result).some(({ hasTimedOut }) => hasTimedOut),
+    "unrecorded ConfigMap": readsConfigMap(current, id) && keepableWork(result).some((work) => lacksRecord(old, work)),
   };
   return {
     causes: Object.entries(cases).flatMap(([cause, applies]) => (applies ? cause : [])),
