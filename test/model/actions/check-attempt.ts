@@ -218,7 +218,7 @@ function checkJobs(
   const runAttempt = attempt.old.attempt + 1;
   const actual = Object.entries(jobs).map(([id, job]) => [
     id,
-    Object.values(last).includes(job) ? job : summarize(job),
+    Object.values(last).includes(job) || job.formerId !== undefined ? job : summarize(job),
   ]);
   const expected = attempt.jobs.map((job) => [job.id, expectedJob(testCase, job, attempt, last)]);
 
@@ -296,6 +296,15 @@ function summarize({ phase, reason, attempt, opened, instances, matrix, steps, a
 const phasesOf = (steps: readonly StepStatus[]): unknown[] =>
   steps.map(({ name, phase, steps = [] }) => (phase === "Waiting" ? { [name]: phasesOf(steps) } : `${name} ${phase}`));
 
+/** A kept instance that has moved records the ID under which its attempts ran. */
+function keptStatus(status: JobStatus, id: string, last: Record<string, JobStatus>): JobStatus {
+  const formerId = Object.keys(last).find((key) => last[key] === status);
+  if (formerId === undefined || formerId === id) return status;
+
+  const attempts = status.attempts?.map((each) => ({ ...each, formerId }));
+  return { ...status, formerId, ...(attempts && { attempts }) };
+}
+
 function expectedJob(
   { finished, retry = {}, skip }: AttemptCase,
   job: NextJob,
@@ -303,7 +312,7 @@ function expectedJob(
   last: Record<string, JobStatus>,
 ) {
   const { fate, objects, keptSteps, keepsBatch, keptCall, matrix } = job;
-  if (fate === "kept") return objects?.status;
+  if (fate === "kept") return objects && keptStatus(objects.status, job.id, last);
   if (fate === "skipped") {
     const [by, outputs] = [requester.username, skip?.outputParameters ?? {}];
     const why = `skipped by ${by}${skip?.message ? `: ${skip.message}` : ""}`;

@@ -113,7 +113,7 @@ function nextAttempt(old: StoredRun, next: StoredRun, objects: StoredObjects): N
 
   function member(id: string, job: string, last?: JobResult, kept?: JobResult): NextJob {
     const common = { id, job, last, matrix: last?.matrix, objects: last && objects.ofJob.get(last) };
-    if (kept) return { ...common, fate: kept === last ? "kept" : "skipped" };
+    if (kept) return { ...common, fate: kept === last || kept.ranAtIndex !== undefined ? "kept" : "skipped" };
     if (last === undefined || last.instances) return { ...common, fate: "reopened" };
 
     const key = instanceKey(job, last.matrix);

@@ -68,7 +68,13 @@ const reuses = (["Available", "Expired", "Deleted"] as const).map((state) => ({
   reusedArtifacts: [{ ...reused, state }],
   repeatCommand: "krt workflow retry ci --job make",
 }));
-export const partialJob = { id: "a", callers: [], hasChangedInputs: false, isWholeMatrixReopened: false };
+export const partialJob = {
+  id: "a",
+  callers: [],
+  hasChangedInputs: false,
+  isWholeMatrixReopened: false,
+  hasMoved: false,
+};
 export const stepFacts = { laterSteps: [], hasServices: false, isGithubJob: false, attemptUse: { isUsedLater: false } };
 const steps = { ...stepFacts, workspace: { mode: "RuntimePodLocal", phase: "Bound" } } as const;
 const call = { hasResults: true, passesRunAttempt: false };
