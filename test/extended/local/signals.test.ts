@@ -141,7 +141,9 @@ describe.concurrent("one signal ends", () => {
   test.for(withSignals(readingAFifo))(
     "krt %s while nothing writes to the FIFO (%s)",
     async ([line, signal], context) => {
-      const { kubeconfig } = await apiServer(context);
+      // `function deploy` reads the earlier deployment before its file.
+      const notFound = JSON.stringify({ kind: "Status", status: "Failure", reason: "NotFound", code: 404 });
+      const { kubeconfig } = await apiServer(context, (_, response) => response.writeHead(404).end(notFound));
       const fifo = `${kubeconfig}.py`;
       execFileSync("mkfifo", [fifo]);
       const child = start(line.replace("PIPE", fifo), kubeconfig, context);
