@@ -47,7 +47,7 @@ const lateChildren = fc.record({
   problem: oneOf("invalid expression", "missing Runtime"),
 });
 
-test("a child that can no longer be built is rejected, unless it only waits for its Runtime", () =>
+test("a child that can no longer be built is rejected, unless the workspace of its step reports the missing Runtime", () =>
   forAllAsync(lateChildren, 16, async ({ type, problem }) => {
     const env = problem === "invalid expression" ? { A: invalid } : {};
     const batch = { "runs-on": "bash", batch: { completions: 1, run: "true" } };
@@ -66,5 +66,8 @@ test("a child that can no longer be built is rejected, unless it only waits for 
     });
 
     await effects.perform({ type, job: "build", step: "one", runName: "child", name: "child" }, observed);
-    expect(rejections).toEqual(problem === "missing Runtime" ? [] : [expect.stringMatching(/^child: .*JSON/)]);
+    const withoutRuntime = type === "createRun" ? [] : ["child: Runtime bash does not exist"];
+    expect(rejections).toEqual(
+      problem === "missing Runtime" ? withoutRuntime : [expect.stringMatching(/^child: .*JSON/)],
+    );
   }));

@@ -138,7 +138,7 @@ async function createChild(scope: EffectScope, effect: EffectOf<"createChild">):
 
   const built = kind.build(context, context.job.work, context.jobStatus);
   if (built.ok) await create(scope, built.child, scope.deps.client.of(kind.resource), kind.informer(scope.informers));
-  else if (!built.waitsForRuntime) recordRejection(scope, effect.name, built.message);
+  else recordRejection(scope, effect.name, built.message);
 }
 
 async function createRun(scope: EffectScope, effect: EffectOf<"createRun">): Promise<void> {
