@@ -57,6 +57,12 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "v1alpha1.logs.kruntimes.io ... True ...",
     },
     {
+      page: "docs/operations/managed-clusters.md",
+      contains: "create configmap ca-bundle",
+      replace: { "my-team": namespace },
+      output: "configmap/ca-bundle created",
+    },
+    {
       page: "docs/getting-started/from-argo.md",
       contains: "get clusterroles,roles",
       script: (block) =>
