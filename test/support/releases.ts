@@ -34,9 +34,11 @@ export async function checkOutRelease(commit: string): Promise<string> {
   const directory = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "kruntimes", `release-${commit}`);
   if (existsSync(join(directory, ".whole"))) return directory;
 
+  // The older releases run only from their sources, so they need no build.
+  const flags = commit === lastRelease ? "" : "--ignore-scripts";
   // Several test files can ask for the same release at the same time.
   const script = `mkdir -p "$1"; exec 9>"$1.lock"; flock 9; [ ! -e "$1/.whole" ] || exit 0
-    git archive "$0" | tar -x -C "$1"; cd "$1"; npm ci --no-audit --no-fund; touch .whole`;
+    git archive "$0" | tar -x -C "$1"; cd "$1"; npm ci --no-audit --no-fund ${flags}; touch .whole`;
   await promisify(execFile)("bash", ["-euo", "pipefail", "-c", script, commit, directory]);
   return directory;
 }
