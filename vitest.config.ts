@@ -99,8 +99,7 @@ const unitAndIntegration = [
 ];
 
 const e2eAndExtended = [
-  // The tests of all earlier releases must run at the same time, because each one waits for the next minute.
-  [folder("e2e/host", { ...scenarios, maxConcurrency: 10 })],
+  [folder("e2e/host", scenarios)],
   [folder("e2e/install", kubernetes)],
   // These files share the installation, and mostly wait.
   [project("e2e:parallel", ["test/e2e/*.test.ts"], { ...kubernetes, maxWorkers: 4 })],

@@ -1,8 +1,8 @@
-/** Opens the data of every release, using each release itself to store that data. */
+/** Opens the data of a release, using that release itself to store the data. */
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
@@ -14,7 +14,7 @@ import { breakingChanges } from "#test/compatibility/surface.ts";
 import { bashRun, bashRuntime, claim, namespace } from "#test/integration/support/cluster.ts";
 import { ServerProcess } from "#test/integration/support/server-process.ts";
 import { until } from "#test/integration/support/until.ts";
-import { checkOutRelease, releases } from "#test/support/releases.ts";
+import { checkOutRelease, type releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
 import { expectEnvironments, storeEnvironments } from "#test/support/upgrade-environments.ts";
 import { expectInstallation, storeInstallation } from "#test/support/upgrade-installations.ts";
@@ -70,8 +70,8 @@ const expectProjects = (release: Release, client: Client, cluster: Cluster) =>
     release.hasPastReplicas && expectPastReplicas(cluster),
   ]);
 
-// The releases run concurrently, because each schedule waits for the next minute.
-describe.concurrent.each(releases)("compatibility with $commit", (release) => {
+/** Registers the tests of one release. */
+export function testStoredData(release: Release): void {
   const { commit, hasAddOns, hasSchedule, hasStoredRuns, hasDurableJobs, hasSavedFailedJobs } = release;
   let checkout: string;
   beforeAll(async () => {
@@ -156,4 +156,4 @@ describe.concurrent.each(releases)("compatibility with $commit", (release) => {
     await expectProjects(release, server.client, cluster);
     if (hasSchedule) await expectSchedule(server.client, namespace);
   });
-});
+}
