@@ -35,7 +35,7 @@ const shared: TestUserConfig = { isolate: false, setupFiles, expect, ...timeout(
 const compiled: TestUserConfig = { ...shared, globalSetup: [programs] };
 
 /** Long scenarios, which spend much of their time waiting for processes. */
-const scenarios: TestUserConfig = { globalSetup: [programs], maxWorkers: 3, expect, ...timeout(420) };
+const scenarios: TestUserConfig = { globalSetup: [programs], expect, ...timeout(420) };
 
 /** The client, such as a browser, needs a core too. */
 const withClient: TestUserConfig = {
@@ -62,7 +62,12 @@ const project = (name: string, include: string[], options: TestUserConfig): Test
   include,
   ...nativeModules,
   ...options,
-  exclude: [...defaultExclude, ...moduleMocks, ...(options.exclude ?? [])],
+  exclude: [
+    ...defaultExclude,
+    ...moduleMocks,
+    ...(name.startsWith("extended:") ? [] : ["**/*.extended.test.ts"]),
+    ...(options.exclude ?? []),
+  ],
 });
 
 /** The tests in `test/TIER/NAME` form the project `TIER:NAME`. */
@@ -71,7 +76,7 @@ const folder = (path: string, options: TestUserConfig): TestUserConfig =>
 
 /** The groups run in this order, and the projects of one group run concurrently. */
 const unitAndIntegration = [
-  [project("unit", [`${sources}/**/*.test.ts`], { ...shared, exclude: ["**/*.{integration,extended}.test.ts"] })],
+  [project("unit", [`${sources}/**/*.test.ts`], { ...shared, exclude: ["**/*.integration.test.ts"] })],
   [
     project("integration:code", [`${sources}/**/*.integration.test.ts`, "test/**/*.test.ts"], {
       ...shared,
@@ -87,8 +92,9 @@ const unitAndIntegration = [
       ["test/integration/*.test.ts", "test/integration/shared-rules/*.test.ts"],
       compiled,
     ),
+    folder("integration/local", scenarios),
+    { name: "integration:mocks", include: moduleMocks, ...scenarios },
   ],
-  [folder("integration/local", scenarios), { name: "integration:mocks", include: moduleMocks, ...scenarios }],
   [
     folder("integration/kubectl", {
       ...withClient,
@@ -99,13 +105,13 @@ const unitAndIntegration = [
 ];
 
 const e2eAndExtended = [
-  [folder("e2e/host", scenarios)],
+  [folder("e2e/host", { ...scenarios, maxWorkers: 3 })],
   [folder("e2e/install", kubernetes)],
   // These files share the installation, and mostly wait.
   [project("e2e:parallel", ["test/e2e/*.test.ts"], { ...kubernetes, maxWorkers: 4 })],
   [folder("e2e/serial", kubernetes)],
-  [project("extended:slow", [`${sources}/**/*.extended.test.ts`, "test/extended/*.test.ts"], compiled)],
-  [folder("extended/local", scenarios)],
+  [project("extended:slow", [`{${sources},test}/**/*.extended.test.ts`, "test/extended/*.test.ts"], compiled)],
+  [folder("extended/local", { ...scenarios, maxWorkers: 3 })],
   [folder("extended/disruption", kubernetes)],
   [folder("extended/cluster", { ...kubernetes, ...timeout(900) })],
 ];

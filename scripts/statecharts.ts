@@ -231,7 +231,7 @@ export function testsOf({ name, persistence }: Lifecycle): readonly (readonly [p
     ...(exists(situations) ? ([[situations, "walks every path through the real observers"]] as const) : []),
     [`test/model/arrangements/${name}.ts`, "makes the real components produce each event"],
     ["test/model/components.test.ts", "walks the paths with the real components on the embedded API server"],
-    ["test/model/mutants.test.ts", "checks that the tests detect bugs that are injected into the statechart"],
+    ["test/model/mutants.extended.test.ts", "checks that the tests detect bugs that are injected into the statechart"],
     ["test/model/rules.test.ts", "checks that the allowed phase changes match the machine's behaviour"],
     ...(persistence?.path === ""
       ? ([

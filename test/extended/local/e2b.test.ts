@@ -10,8 +10,8 @@ import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { e2bPython } from "#test/e2b/python.ts";
 import { ca, startReplica, wildcard } from "#test/e2b/replica.ts";
 import { domain, openTunnel } from "#test/e2b/tunnel.ts";
+import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { dataPython } from "#test/support/data-python.ts";
-import { bashRuntime, claim, namespace, TestCluster } from "../support/cluster.ts";
 
 const cleanup = new AsyncDisposableStack();
 let cluster: TestCluster;

@@ -9,12 +9,12 @@ import { secrets } from "#kube/builtin.ts";
 import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { packFolder } from "#sdk/source/pack-folder.ts";
-import { cachedPython } from "../support/data-python.ts";
-import { folderOf } from "../support/folders.ts";
-import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
-import { type GitServer, startGitServer } from "./support/git-server.ts";
-import { krtInProcess } from "./support/krt-in-process.ts";
-import { startPackageIndex } from "./support/package-index.ts";
+import { bashRuntime, namespace, TestCluster } from "#test/integration/support/cluster.ts";
+import { type GitServer, startGitServer } from "#test/integration/support/git-server.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
+import { startPackageIndex } from "#test/integration/support/package-index.ts";
+import { cachedPython } from "#test/support/data-python.ts";
+import { folderOf } from "#test/support/folders.ts";
 
 const password = "hunter2hunter2";
 let server: TestCluster;
@@ -208,7 +208,7 @@ describe("a private package is not replaced by the public package of the same na
   let count = 0;
   beforeAll(async () => {
     own = await startPackageIndex("private ");
-    PATH = `${await cachedPython("uv", join(import.meta.dirname, "support/uv-requirements.txt"), ["uv"])}:${process.env.PATH}`;
+    PATH = `${await cachedPython("uv", join(import.meta.dirname, "../../integration/support/uv-requirements.txt"), ["uv"])}:${process.env.PATH}`;
     return () => own.close();
   }, 300_000);
 

@@ -31,7 +31,7 @@ const clients: Record<string, (kubeconfig: string) => Promise<void>> = {
     for (let request = 0; request < 3; request++) await api.listNamespacedPod({ namespace: "default" });
   },
   async Python(kubeconfig) {
-    const pins = join(import.meta.dirname, "support/kubernetes-requirements.txt");
+    const pins = join(import.meta.dirname, "../../integration/support/kubernetes-requirements.txt");
     const python = join(await cachedPython("kubernetes", pins, ["kubernetes"]), "python3");
     await promisify(execFile)(python, ["-c", pythonProgram, kubeconfig]);
   },

@@ -22,10 +22,10 @@ import { defaultArtifactLimits as limits } from "#stores/artifact-limits.ts";
 import { isSourceEntry } from "#stores/location.ts";
 import { only } from "#stores/streams.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
+import { AgentFixture } from "#test/integration/support/agent-fixture.ts";
 import { firstInstallationValues } from "#test/support/first-installation.ts";
 import { parseDuration } from "#util/duration.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentFixture } from "./support/agent-fixture.ts";
 
 const namespace = "default";
 const hour = 3_600_000;

@@ -8,8 +8,8 @@ import { isBatchDone, linesOf } from "#api/batches/children.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { bashRuntime, claim, TestCluster } from "./support/cluster.ts";
-import { Krt } from "./support/krt.ts";
+import { bashRuntime, claim, TestCluster } from "#test/integration/support/cluster.ts";
+import { Krt } from "#test/integration/support/krt.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
