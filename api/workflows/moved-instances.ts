@@ -7,13 +7,21 @@ import type { NewMeta } from "../meta.ts";
 type Jobs = Readonly<Record<string, JobStatus>>;
 type Child = { readonly metadata: Pick<NewMeta, "labels"> };
 
-/** Names an instance that has left its matrix, so that it differs from the instance that now has its ID. */
-export const formerName = (jobs: Jobs, { id }: FormerInstance): string =>
-  jobs[id] === undefined ? id : `${id} (removed)`;
+/** Names the instances that have left a matrix. Other instances can have the same IDs, but not the same names. */
+export function formerInstancesByName(jobs: Jobs, matrixId: string): Map<string, FormerInstance> {
+  const counts = new Map<string, number>();
+  const nameOf = ({ id }: FormerInstance) => {
+    const count = (counts.get(id) ?? 0) + 1;
+    counts.set(id, count);
+    if (count > 1) return `${id} (removed ${count})`;
+    return jobs[id] === undefined ? id : `${id} (removed)`;
+  };
+  return new Map(jobs[matrixId]?.former?.map((instance) => [nameOf(instance), instance]));
+}
 
 /**
- * Returns a function that finds the job that created a child. The result is a key of `status.jobs` or a
- * {@link formerName}.
+ * Returns a function that finds the job that created a child. The result is a key of `status.jobs` or of
+ * {@link formerInstancesByName}.
  */
 export function jobIdFinder(jobs: Jobs = {}): (child: Child) => string {
   const creators = new Map<string, string>();
@@ -26,11 +34,11 @@ export function jobIdFinder(jobs: Jobs = {}): (child: Child) => string {
     if (labelledId !== undefined && phase !== "Skipped") creators.set(`${labelledId} ${number}`, name);
   };
 
-  for (const [id, { attempts = [], former = [], attempt, phase, formerId }] of Object.entries(jobs)) {
+  for (const [id, { attempts = [], attempt, phase, formerId }] of Object.entries(jobs)) {
     if (attempt !== undefined) add(id, formerId, { number: attempt, phase });
     for (const each of attempts) add(id, each.formerId, each);
-    for (const instance of former) {
-      for (const each of instance.attempts) add(formerName(jobs, instance), each.formerId ?? instance.id, each);
+    for (const [name, instance] of formerInstancesByName(jobs, id)) {
+      for (const each of instance.attempts) add(name, each.formerId ?? instance.id, each);
     }
   }
 

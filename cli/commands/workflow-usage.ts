@@ -3,11 +3,11 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { originUids } from "#api/workflows/reuse.ts";
 import { readArchivedFamily } from "#clients/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { size } from "#sdk/text.ts";
+import { type StepRun, stepRuns } from "#sdk/workflows/step-runs.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import { formatDuration } from "#util/duration.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
@@ -41,7 +41,7 @@ export const addWorkflowUsage: AddCommand = (parent, env, end) => {
                   )),
                   ...(await adoptedSteps(run, cluster)),
                 ];
-            const rows = rowsOf(steps, owners);
+            const rows = rowsOf(steps, stepRuns(run, { runs: steps, workflowRuns: owners }).steps);
             env.out.write(`${tableLines(["JOB", "STEP", "CPU TIME", "PEAK MEMORY", "RUN"], rows).join("\n")}\n`);
             for (const note of omissions(owners, steps)) env.err.write(`krt: ${note}\n`);
             const earlier = run.status?.restoredFrom?.uid;
@@ -95,15 +95,10 @@ function omissions(owners: readonly WorkflowRun[], steps: readonly Run[]): strin
   return [...new Set(notes)];
 }
 
-function rowsOf(steps: readonly Run[], owners: readonly WorkflowRun[]): string[][] {
-  const finders = new Map(owners.map(({ metadata, status }) => [metadata.uid, jobIdFinder(status?.jobs)]));
-  // The Runs of adopted instances have the IDs of the earlier run.
-  const jobs = owners.flatMap(({ status }) => Object.entries(status?.jobs ?? {}));
-  const named = new Map(jobs.flatMap(([id, job]) => runNamesOf(job).map((name) => [name, id])));
-  const jobOf = (step: Run) => {
-    const findJob = finders.get(step.metadata.labels?.[labels.workflowRunUID] ?? "") ?? jobIdFinder();
-    return named.get(step.metadata.name) ?? findJob(step);
-  };
+/** Names each job as `krt logs` does. */
+function rowsOf(steps: readonly Run[], known: readonly StepRun[]): string[][] {
+  const paths = new Map(known.map(({ runName, path }) => [runName, path.slice(0, -1).join("/")]));
+  const jobOf = ({ metadata }: Run) => paths.get(metadata.name) ?? metadata.labels?.[labels.job] ?? "";
   const orderOf = (step: Run) => `${jobOf(step)} ${step.status?.startTime}`;
   return steps.toSorted((a, b) => orderOf(a).localeCompare(orderOf(b))).map((step) => rowOf(jobOf(step), step));
 }

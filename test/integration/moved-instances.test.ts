@@ -30,7 +30,7 @@ async function renumber(name: string, work: Partial<JobSpec>): Promise<void> {
     metadata: { name, namespace },
     spec: {
       inputs: { regions: { default: '["north", "south", "east"]' } },
-      jobs: { each: { "runs-on": "bash", strategy, ...work } },
+      jobs: { each: { ...(!work.uses && { "runs-on": "bash" }), strategy, ...work } },
     },
   });
   await cluster.create(workflowRuns, { metadata: { name, namespace }, spec: { workflowRef: { name } } });
@@ -54,12 +54,42 @@ test("the logs of an instance include all of its attempts, and no other instance
   expect(await logsOf("each")).toEqual([...east, "each.0 (removed) (attempt 1)/write | north", ...west, ...south]);
 });
 
+test("two instances that were removed under the same ID have different names", async () => {
+  await renumber("removed", { steps });
+  await krt("workflow", "retry", "removed", "--set", 'regions=["centre"]', "--follow");
+
+  const { out, err } = await krt("logs", "workflowrun/removed");
+  expect(out).toContain("each.0 (removed) (attempt 1)/write | north\n");
+  expect(out).toContain("each.0 (removed 2) (attempt 1)/write | east\n");
+  expect(err).toBe("");
+});
+
+test("no Runs are reported as missing for an attempt in which no instance ran", async () => {
+  await renumber("idle", { steps });
+  for (const job of ["each.0", "each.1"]) await krt("workflow", "skip", "idle", "--job", job, "--follow");
+
+  expect(await krt("logs", "workflowrun/idle")).toMatchObject({ code: 0, err: "" });
+});
+
+test("the steps of a called Workflow are reported once, and under the new ID of their caller", async () => {
+  await cluster.create(workflows, {
+    metadata: { name: "called", namespace },
+    spec: { jobs: { inner: { "runs-on": "bash", steps: steps.slice(1) } } },
+  });
+  await renumber("calls", { uses: "called" });
+  expect((await krt("workflow", "usage", "calls")).out).toMatch(/^each\.0\/inner +check .* calls-each-2-/m);
+
+  const { out } = await krt("workflow", "retry", "calls", "--job", "each.1", "--follow");
+  const reported = out.matchAll(/^(\S+)\/check Failed/gm);
+  expect([...reported].map(([, path]) => path)).toEqual(["each.1/inner"]);
+});
+
 test("krt workflow usage lists steps under the new IDs", async () => {
   await renumber("usage", { steps: steps.slice(1) });
 
   const { out } = await krt("workflow", "usage", "usage");
   expect(out).toMatch(/^each\.0 +check .* usage-each-2-/m);
-  expect(out).toMatch(/^each\.0 \(removed\) +check .* usage-each-0-/m);
+  expect(out).toMatch(/^each\.0 \(removed\) \(attempt 1\) +check .* usage-each-0-/m);
 });
 
 test("the attempt number of a Skip hides no log of another instance", async () => {

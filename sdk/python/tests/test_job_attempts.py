@@ -33,6 +33,12 @@ def test_children_belong_to_the_instance_that_had_their_id() -> None:
     assert moved_attempts(with_former_instances(jobs)) == {("m.0", 1): "m.0 (removed)", ("m.2", 1): "m.0", ("m.3", 2): "m.1"}
 
 
+def test_instances_that_were_removed_under_one_id_have_different_names() -> None:
+    former = [{"id": "m.0", "attempts": [ended(1, 9)]}, {"id": "m.0", "attempts": [{**ended(1, 9), "formerId": "m.1"}]}]
+
+    assert moved_attempts(with_former_instances({"m": {"former": former}})) == {("m.0", 1): "m.0", ("m.1", 1): "m.0 (removed 2)"}
+
+
 def test_a_called_run_that_has_yet_to_follow_a_retry_is_in_the_earlier_attempt() -> None:
     job = Job("a", ended(1, 9), caller(1))
 

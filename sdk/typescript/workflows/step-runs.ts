@@ -2,7 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobAttempt, JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { formerName, jobIdFinder } from "#api/workflows/moved-instances.ts";
+import { formerInstancesByName, jobIdFinder } from "#api/workflows/moved-instances.ts";
 import { hasEnded, isUnconfirmed, wasRejected } from "#api/workflows/phases.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
 import { parseTime } from "#util/time.ts";
@@ -203,8 +203,7 @@ function endTimeOf(run: WorkflowRun, id: string, attempt: number): string | unde
 /** A Retry that repeats a whole matrix moves the attempts of its instances to the matrix job. */
 function earlierAttemptsOf({ status }: WorkflowRun, id: string): JobAttempt[] {
   const jobs = status?.jobs ?? {};
-  const former = jobs[groupOf(id)]?.former?.filter((instance) => formerName(jobs, instance) === id) ?? [];
-  const attempts = [...(jobs[id]?.attempts ?? []), ...former.flatMap((instance) => instance.attempts)];
+  const attempts = (jobs[id] ?? formerInstancesByName(jobs, groupOf(id)).get(id))?.attempts ?? [];
   return attempts.toSorted((a, b) => a.number - b.number);
 }
 
@@ -228,8 +227,9 @@ function collectMissingAttempts(
   // A job with `batch` has no Runs that could be missing.
   if ((status?.batchName ?? jobs[`${id}.0`]?.batchName) !== undefined) return;
 
-  const { attempts = [], former = [] } = status ?? {};
-  const recorded = [...attempts, ...former.flatMap((instance) => instance.attempts)];
+  const { attempts = [], former = [], instances } = status ?? {};
+  // An attempt of a matrix has Runs only if one of its instances ran again.
+  const recorded = [...(instances === undefined ? attempts : []), ...former.flatMap((instance) => instance.attempts)];
   for (const { number, completionTime } of recorded.filter(hasRun)) {
     const path = callersAt(completionTime).map(({ name }) => name);
     const hasChild = children.some((child) => groupOf(child.job) === groupOf(id) && covers(child, number));

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -10,11 +11,17 @@ from typing import Any
 def with_former_instances(jobs: Mapping[str, Any]) -> dict[str, Any]:
     """Adds the instances that have left their matrix, as jobs that have only earlier attempts."""
     found: dict[str, Any] = {}
+    counts: Counter[str] = Counter()
     for name, status in jobs.items():
         found[name] = status
         for instance in status.get("former", []):
-            key = f"{instance['id']} (removed)" if instance["id"] in jobs else instance["id"]
-            attempts = [*found.get(key, {}).get("attempts", []), *({"formerId": instance["id"], **one} for one in instance["attempts"])]
+            key = last_id = instance["id"]
+            counts[last_id] += 1
+            if counts[last_id] > 1:
+                key = f"{last_id} (removed {counts[last_id]})"
+            elif last_id in jobs:
+                key = f"{last_id} (removed)"
+            attempts = [{"formerId": last_id, **one} for one in instance["attempts"]]
             found[key] = {"attempt": max(one["number"] for one in attempts) + 1, "attempts": attempts}
     return found
 
