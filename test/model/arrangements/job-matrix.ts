@@ -49,12 +49,15 @@ export const jobMatrixArrangements = arranged<WorkflowFixture, JobMatrixEvent>({
       { jobs: { build: job([step("test")], { strategy: matrix([1, 2]) }) }, timeout },
       [expand],
     ),
-    scenario(
-      "a matrix whose instances are replaced",
-      { jobs: { build: { ...replaceable, strategy: matrix([1, 2]) }, newer } },
-      [expand],
-      [replaced],
-    ),
+    {
+      ...scenario(
+        "a matrix whose instances are replaced",
+        { jobs: { build: { ...replaceable, strategy: matrix([1, 2]) }, newer } },
+        [expand],
+      ),
+      // `newer` replaces the instances as soon as they exist.
+      follows: (_, event) => (event === expand ? replaced : undefined),
+    },
     scenario(
       "an empty matrix with allow-empty",
       { jobs: { build: job([step("test")], { strategy: { ...matrix([]), "allow-empty": true } }) } },
