@@ -77,8 +77,8 @@ export async function followWorkflowRun(
       for (const line of planLines(run, cluster, { isBrief: true })) display.note(line);
     }
 
-    // A called run arrives after its caller. If it were missing in between, its old events would be reported again.
-    const called = new Map([...(earlier?.used ?? []), ...used]);
+    // A called run arrives after its caller. Without its earlier state, plain output would repeat its old events.
+    const called = earlier === undefined || out.isTerminal ? used : new Map([...earlier.used, ...used]);
     // The tree already shows what the run is waiting for.
     display.update({ workflowRuns: [run], used: called, runs: [], waits: out.isTerminal ? [] : blockingWaits(run) });
     announceGates({ run, used });

@@ -57,6 +57,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       "{add-ons,controllers,lib/stores,local,machines,runtime,workflows}/**",
       "scripts/generate*",
       "charts/*/monitoring/*",
+      "{charts/*/values.yaml,scripts/install.sh}",
     ],
   },
   fuzz: {
@@ -93,7 +94,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       ...recovery,
       "{add-ons,controllers,crds,extension-api,gateway,machines,webhook,workflows}/**",
       "{cli/doctor,console/server,docs/tasks,lib/agent-link,lib/serving,lib/tls,test/e2b}/**",
-      "runtime/agent/{attempts,services}/**",
+      "runtime/agent/{artifacts,attempts,services,storage}/**",
     ],
   ),
   ...clusterSuite("nodes", ...draining, "controllers/workflow-run/job/unready-pod.ts"),
